@@ -14,20 +14,13 @@ std::string plain_member_elsewhere(const Status& status, bool peers_need_tls) {
     return {};
 }
 
-std::vector<std::string> access_alarms(const statemachine::Ptr<statemachine::AccessBook>& book,
-                                       const Status& status, bool peers_need_tls) {
-    std::vector<std::string> alarms;
+std::vector<Alarm> access_alarms(const statemachine::Ptr<statemachine::AccessBook>& book,
+                                 const Status& status, bool peers_need_tls) {
+    std::vector<Alarm> alarms;
     if (!book->is_on() || book == statemachine::closed_book()) return alarms;
-    if (!book->is_narrowed()) {
-        alarms.emplace_back(
-            "anonymous may still do everything: gavel access status tells who comes without an "
-            "identity");
-    }
-    if (!plain_member_elsewhere(status, peers_need_tls).empty()) {
-        alarms.emplace_back(
-            "whoever reaches the peers' port can get around access control: it needs --peer-tls "
-            "require");
-    }
+    if (!book->is_narrowed()) alarms.push_back(make_alarm(AlarmCode::anonymous_unrestricted));
+    if (!plain_member_elsewhere(status, peers_need_tls).empty())
+        alarms.push_back(make_alarm(AlarmCode::peer_port_unprotected));
     return alarms;
 }
 

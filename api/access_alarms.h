@@ -11,7 +11,7 @@ namespace gavel::api {
 std::string plain_member_elsewhere(const Status& status, bool peers_need_tls);
 
 // What leaves access control open although it is on.
-std::vector<std::string> access_alarms(const statemachine::Ptr<statemachine::AccessBook>& book,
-                                       const Status& status, bool peers_need_tls);
+std::vector<Alarm> access_alarms(const statemachine::Ptr<statemachine::AccessBook>& book,
+                                 const Status& status, bool peers_need_tls);
 
 }  // namespace gavel::api

@@ -32,25 +32,29 @@ std::string_view why_refused(const Header& field, const Call& call, const Route&
     if (among(route.conditions, name)) return {};
     if (name == "gavel-lock") {
         if (needs_no_lock(call, route)) return {};
-        return "Gavel-Lock is for writes of keys, transactions and rollbacks";
+        return "Gavel-Lock is supported only on key writes, transactions and rollbacks";
     }
     // Without entity tags it only asks that there is something: see handle().
     if (name == "if-match" && field.value == "*") return {};
     if (name == "if-match" || name == "if-none-match") {
-        return "If-Match and If-None-Match are for writes of one key; a transaction has its "
-               "conditions in \"if\"";
+        return "If-Match and If-None-Match are supported only on writes of a single key; in a "
+               "transaction, put the conditions in \"if\"";
     }
     // RFC 9110, section 13.1.4: where there is an If-Match, that counts alone.
     if (name == "if-unmodified-since" && call.request.header("if-match") == nullptr) {
-        return "If-Unmodified-Since is too coarse, for much happens in a second: use If-Match";
+        return "If-Unmodified-Since is not supported, because its resolution of one second is too "
+               "coarse; use If-Match";
     }
-    if (name == "content-range") return "Content-Range: a value is put whole";
-    if (name == "gavel-session") return "Gavel-Session is told by answers: ?session= asks for it";
+    if (name == "content-range") return "Content-Range is not supported; send the whole value";
+    if (name == "gavel-session")
+        return "Gavel-Session is a response header; use the query parameter ?session= instead";
     if (name == "gavel-identity")
-        return "Gavel-Identity is told by answers: a token or certificate proves it";
+        return "Gavel-Identity is a response header; authenticate with an access token or a client "
+               "certificate";
     if (name == "gavel-levels" && route.handle == add_member) return {};
     if (name.starts_with("gavel-") && !among(known, name)) {
-        return "there are Gavel-Lock, Gavel-Author and Gavel-Reason, and no others";
+        return "unknown Gavel-* header; valid request headers: Gavel-Lock, Gavel-Author, "
+               "Gavel-Reason";
     }
     return {};
 }
@@ -85,7 +89,8 @@ bool only_replaces(const Call& call) {
 }
 
 Problem nothing_to_replace() {
-    return {ProblemCode::precondition_failed, "nothing is set for that prefix", ",\"revision\":0"};
+    return {ProblemCode::precondition_failed, "nothing is configured for this prefix",
+            ",\"revision\":0"};
 }
 
 void handle(const CallPtr& call, const Route& route) {

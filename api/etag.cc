@@ -35,7 +35,7 @@ Result<Precondition, Unfit> both_of(Precondition match, const Precondition& none
     using Kind = Precondition::Kind;
     if (none_match.kind == Kind::absent) return Precondition{Kind::matches, {}};
     if (match.kind == Kind::present && !none_match.revisions.empty()) {
-        return Unfit{"If-Match: * cannot be used with revisions in If-None-Match"};
+        return Unfit{"If-Match: * cannot be combined with revisions in If-None-Match"};
     }
     std::erase_if(match.revisions, [&](Revision revision) {
         return std::ranges::find(none_match.revisions, revision) != none_match.revisions.end();
@@ -64,7 +64,7 @@ Result<EntityTags, Unfit> parse_entity_tags(std::string_view text) {
     if (text.starts_with('*')) {
         text.remove_prefix(1);
         skip_blanks(text);
-        if (!text.empty()) return Unfit{"has more than '*'"};
+        if (!text.empty()) return Unfit{"must not combine '*' with other values"};
         parsed.any = true;
         return parsed;
     }
@@ -72,15 +72,16 @@ Result<EntityTags, Unfit> parse_entity_tags(std::string_view text) {
         skip_blanks(text);
         // RFC 9110, section 5.6.1: empty elements of a list are ignored.
         if (!text.starts_with(',') && !text.empty() && !take_tag(text, parsed)) {
-            return Unfit{"not a list of quoted entity tags"};
+            return Unfit{"must be a list of quoted entity tags"};
         }
-        if (parsed.tags.size() > tags_max) return Unfit{"has more than 128 entity tags"};
+        if (parsed.tags.size() > tags_max)
+            return Unfit{"must not contain more than 128 entity tags"};
         skip_blanks(text);
         if (text.empty()) break;
-        if (!text.starts_with(',')) return Unfit{"not a list of quoted entity tags"};
+        if (!text.starts_with(',')) return Unfit{"must be a list of quoted entity tags"};
         text.remove_prefix(1);
     }
-    if (parsed.tags.empty()) return Unfit{"empty"};
+    if (parsed.tags.empty()) return Unfit{"must not be empty"};
     return parsed;
 }
 

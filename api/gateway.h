@@ -12,6 +12,7 @@
 #include <variant>
 #include <vector>
 
+#include "alarms/alarm.h"
 #include "statemachine/commands.h"
 #include "statemachine/limits.h"
 #include "statemachine/machine.h"
@@ -108,7 +109,7 @@ struct Condition {
     std::uint64_t log_bytes_max{};
     std::uint64_t state_bytes{};
     std::uint64_t state_bytes_max{};
-    std::vector<std::string> alarms{};
+    std::vector<Alarm> alarms{};
     std::vector<std::uint16_t> missed{};  // The members that it does not hear.
 };
 
@@ -182,7 +183,7 @@ struct Status {
     std::uint64_t snapshots_refused{};  // Damaged, or not what their hash says.
     std::uint64_t snapshot_bytes_sent{};
     std::uint64_t snapshot_bytes_received{};
-    std::vector<std::string> alarms{};
+    std::vector<Alarm> alarms{};
     std::vector<statemachine::Epoch> epochs{};  // Of the window: the first governs, others will.
     std::string initial_cluster{};              // As the cluster was made: name=host:port,…
     statemachine::FormatLevel format_level{};   // Of the state.

@@ -54,6 +54,12 @@ std::string_view Response::field(std::string_view name) const {
     return {};
 }
 
+std::string with_lower_case_scheme(std::string_view url) {
+    const auto scheme_end = url.find("://");
+    if (scheme_end == std::string_view::npos) return std::string(url);
+    return lower(url.substr(0, scheme_end)).append(url.substr(scheme_end));
+}
+
 std::string lower(std::string_view text) {
     std::string out(text);
     for (char& c : out) c = lower(c);

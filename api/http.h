@@ -64,6 +64,9 @@ struct Response {
 
 // Of ASCII, which is all that names and tokens of HTTP are made of.
 std::string lower(std::string_view text);
+// Returns the URL with its scheme in lower case. Schemes are case-insensitive (RFC 3986,
+// section 3.1).
+std::string with_lower_case_scheme(std::string_view url);
 inline char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 // The same as lower(text) == small, without a copy.
 inline bool is_in_any_case(std::string_view text, std::string_view small) {

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Makes docs/http-reference.md from docs/openapi.yaml.
+"""Generates docs/http-reference.md from docs/openapi.yaml.
 
 usage: http_reference.py [--check]     --check: changes nothing, exits 1 if the page is not up to date
 """
@@ -17,9 +17,11 @@ METHODS = ('get', 'put', 'post', 'delete')
 BYTES = 'application/octet-stream'
 HEAD = '''# HTTP reference
 
-Every operation, parameter, field and status. Made from [openapi.yaml](openapi.yaml) by
-`api/http_reference.py`; change that document, not this page. [http-api.md](http-api.md) has the conventions,
-examples and the list of errors.
+This page lists every operation, parameter, field and status of the HTTP API. See the
+[HTTP API guide](http-api.md) for conventions and examples, and the [error reference](reference/errors.md)
+for error codes.
+
+`api/http_reference.py` generates this page from [openapi.yaml](openapi.yaml). Do not edit it by hand.
 '''
 
 
@@ -43,7 +45,7 @@ class Reference:
 
     def page(self):
         lines = [HEAD, '## Common parameters', '',
-                 'Each operation names those that it takes. `?` behind a parameter: it may be absent.', '']
+                 'Each operation lists the common parameters that it accepts. `?` marks an optional one.', '']
         lines += self.parameters(sorted(self.common, key=lambda each: self.resolve(each)['name'].lower()))
         operations = list(self.operations())
         for tag in self.document['tags']:
@@ -51,7 +53,7 @@ class Reference:
             for path, method, item, operation in operations:
                 if operation['tags'] == [tag['name']]:
                     lines += self.operation(path, method, item, operation)
-        lines += ['## Types', '', 'What the tables name. `?` behind a field: it may be absent.', '']
+        lines += ['## Types', '', '`?` marks an optional field.', '']
         for name, schema in sorted(self.schemas.items()):
             lines += [f'### {name}', ''] + self.schema(schema)
         return '\n'.join(lines).rstrip() + '\n'
@@ -66,7 +68,7 @@ class Reference:
         lines = [f'### {method.upper()} {path}', '', operation['summary']]
         if 'description' in operation:
             lines += ['', operation['description'].strip()]
-        lines += ['', f'Needs: {operation["x-needs"]}', '']
+        lines += ['', f'Required permission: {operation["x-needs"]}', '']
         parameters = parameters_of(item, operation)
         own = [each for each in parameters if each not in self.common]
         common = [f'`{self.resolve(each)["name"]}`' for each in parameters if each in self.common]
@@ -76,7 +78,7 @@ class Reference:
             lines += [f'[Common parameters](#common-parameters): {", ".join(common)}.', '']
         if 'requestBody' in operation:
             lines += self.body(self.resolve(operation['requestBody']))
-        lines += ['| status | body | |', '|---|---|---|']
+        lines += ['| Status | Body | Description |', '|---|---|---|']
         refusals = []
         for status, response in operation['responses'].items():
             if response.get('$ref', '').endswith('/Problem'):
@@ -89,7 +91,7 @@ class Reference:
 
     def parameters(self, parameters):
         rows = [self.parameter(self.resolve(each)) for each in parameters]
-        return ['| parameter | in | type | |', '|---|---|---|---|'] + rows + ['']
+        return ['| Parameter | In | Type | Description |', '|---|---|---|---|'] + rows + ['']
 
     def parameter(self, parameter):
         name = f'`{parameter["name"]}`' + ('' if parameter.get('required') else '?')
@@ -99,15 +101,15 @@ class Reference:
     def body(self, body):
         kind, media = next(iter(body['content'].items()))
         schema = media.get('schema', {})
-        optional = '' if body.get('required') else ' It may be absent.'
+        optional = '' if body.get('required') else ' The body is optional.'
         lines = []
         if kind == BYTES:
             types = ', '.join(f'`{each}`' for each in body['content'])
             lines += [f'Body: {types}. {one_line(body["description"])}', '']
         elif '$ref' in schema:
-            lines += [f'Body, JSON: {self.type_of(schema)}.{optional}', '']
+            lines += [f'JSON body: {self.type_of(schema)}.{optional}', '']
         else:
-            lines += [f'Body, JSON.{optional}', ''] + self.schema(schema)
+            lines += [f'JSON body.{optional}', ''] + self.schema(schema)
         return lines
 
     def response(self, status, response):
@@ -131,7 +133,7 @@ class Reference:
             lines += [one_line(schema['description']), '']
         if 'properties' not in schema:
             return lines + [f'Type: {self.type_of(schema, own=True)}', '']
-        lines += ['| field | type | |', '|---|---|---|']
+        lines += ['| Field | Type | Description |', '|---|---|---|']
         return lines + list(self.fields(schema, '')) + ['']
 
     # A row for each field, those of objects that have no name of their own included.
@@ -198,7 +200,7 @@ def limits(schema):
     if 'pattern' in schema:
         found.append(f'`{schema["pattern"]}`'.replace('|', '\\|'))
     if 'maxLength' in schema:
-        found.append(f'at most {schema["maxLength"]} long')
+        found.append(f'maximum length {schema["maxLength"]}')
     if 'maxItems' in schema:
         found.append(f'at most {schema["maxItems"]}')
     if schema.get('default', '') != '':
@@ -218,7 +220,7 @@ def main():
             print('docs/http-reference.md is up to date.')
             return 0
         sys.stdout.writelines(difflib.unified_diff(present.splitlines(True), page.splitlines(True),
-                                                   'docs/http-reference.md', 'as openapi.yaml has it'))
+                                                   'docs/http-reference.md', 'generated from openapi.yaml'))
         print('\ndocs/http-reference.md is not up to date: run api/http_reference.py')
         return 1
     PAGE.write_text(page, encoding='utf-8')

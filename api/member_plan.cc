@@ -7,7 +7,7 @@
 #include "api/problem.h"
 #include "base/address.h"
 #include "base/invariant.h"
-#include "doctor/alarms.h"
+
 #include "statemachine/members.h"
 
 namespace gavel::api {
@@ -198,6 +198,8 @@ bool hears(const PlannedMember& one, const PlannedMember& other) {
 }
 
 // Followers need a link only to their leader. It counts itself.
+// Two members that cannot reach each other thus count together only if a third voter could lead
+// both.
 std::size_t following_of(const PlannedMember& leader, const std::vector<PlannedMember>& members) {
     return static_cast<std::size_t>(std::ranges::count_if(members, [&](const PlannedMember& each) {
         return is_live_voter(each) && hears(leader, each) && hears(each, leader);
@@ -225,19 +227,19 @@ std::size_t live_as_told(std::vector<PlannedMember> members) {
 }
 
 std::string reason_not_live(const PlannedMember& each) {
-    if (!each.last_contact) return called(each.member) + " was never heard from";
-    if (each.is_cut_off) return called(each.member) + " does not hear the leader";
+    if (!each.last_contact) return called(each.member) + " has never been reached";
+    if (each.is_cut_off) return called(each.member) + " cannot reach the leader";
     if (!each.reachable && *each.last_contact <= reachable_within)
         return called(each.member) + " is not connected to this member";
     if (!each.reachable) {
-        return called(each.member) + " was last heard from " + format_duration(*each.last_contact) +
+        return called(each.member) + " was last reached " + format_duration(*each.last_contact) +
                " ago";
     }
     if (each.stands_still) return called(each.member) + " cannot write to its disk";
-    if (each.needs_snapshot) return called(each.member) + " has yet to install a snapshot";
-    if (!each.lag) return called(each.member) + " has not said how far it is";
+    if (each.needs_snapshot) return called(each.member) + " has not installed its snapshot yet";
+    if (!each.lag) return called(each.member) + " has not reported its progress";
     return called(each.member) + " is " + count(static_cast<std::size_t>(*each.lag), "slot") +
-           " behind; " + std::to_string(caught_up_lag_max) + " are allowed";
+           " behind; the maximum is " + std::to_string(caught_up_lag_max) + "";
 }
 
 // Each clause begins with "; ".
@@ -247,10 +249,11 @@ std::string troubles_of_voters(const std::vector<PlannedMember>& members) {
         if (each.member.role == Role::voter && !is_live_voter(each))
             text += "; " + reason_not_live(each);
         if (is_live_voter(each) && each.has_yet_to_tell)
-            text += "; " + called(each.member) + " has not lately told that it hears the others";
+            text += "; " + called(each.member) +
+                    " has not recently confirmed that it can reach the other members";
         for (const auto& other : members) {
             if (is_live_voter(each) && is_live_voter(other) && !hears(each, other))
-                text += "; " + called(each.member) + " does not hear " + called(other.member);
+                text += "; " + called(each.member) + " cannot reach " + called(other.member);
         }
     }
     return text;
@@ -271,35 +274,37 @@ void judge_voters(const Status& status, const MemberList& present, MemberPlan& p
     plan.is_in_doubt = certain < after.quorum() && has_majority_but_for_links(plan);
     if (plan.is_in_doubt) plan.after.live = certain;
     if (after.live < after.quorum()) {
-        const char* fit = plan.is_in_doubt ? "in touch" : "reachable and caught up";
+        const char* fit =
+            plan.is_in_doubt ? "confirmed to be connected" : "reachable and caught up";
         reasons.push_back({Level::unsafe, "no-live-majority",
-                           "of " + count(after.ids.size(), "voter") + " only " +
-                               std::to_string(after.live) + " would be " + fit + "; " +
-                               std::to_string(after.quorum()) + " are needed" +
+                           "of " + count(after.ids.size(), "voter") + ", only " +
+                               std::to_string(after.live) + " would be " + fit +
+                               ", but quorum is " + std::to_string(after.quorum()) +
                                troubles_of_voters(plan.members)});
     } else if (after.live == after.quorum() && after.ids.size() > 2) {
         reasons.push_back({Level::warning, "no-spare-voter",
-                           "if one more voter is lost there is no majority: of " +
-                               count(after.ids.size(), "voter") + " " + std::to_string(after.live) +
-                               " would be reachable and caught up"});
+                           "losing one more voter would break the quorum: of " +
+                               count(after.ids.size(), "voter") + ", " +
+                               std::to_string(after.live) + " would be reachable and caught up"});
     }
     if (after.faults_tolerated() < plan.before.faults_tolerated()) {
         reasons.push_back({Level::warning, "fewer-faults-tolerated",
-                           "the loss of " + std::to_string(after.faults_tolerated()) +
-                               " instead of " + count(plan.before.faults_tolerated(), "voter") +
-                               " would be survived"});
+                           "the cluster would tolerate the loss of " +
+                               std::to_string(after.faults_tolerated()) + " instead of " +
+                               count(plan.before.faults_tolerated(), "voter") + ""});
     }
     if (after.ids.size() % 2 == 0) {
         reasons.push_back({Level::warning, "even-voters",
-                           count(after.ids.size(), "voter") + " tolerate no more faults than " +
+                           count(after.ids.size(), "voter") + " tolerate no more failures than " +
                                count(after.ids.size() - 1, "voter")});
     }
     const auto leader = status.leader_id;
     const bool leads_on = std::ranges::find(after.ids, leader) != after.ids.end();
     if (votes(present, leader) && !leads_on) {
-        reasons.push_back(
-            {Level::note, "leader-leaves",
-             called(*find_member(present, leader)) + " leads; another voter takes over", leader});
+        reasons.push_back({Level::note, "leader-leaves",
+                           called(*find_member(present, leader)) +
+                               " is the leader; leadership will move to another voter",
+                           leader});
     }
 }
 
@@ -317,12 +322,13 @@ void judge_wish(const Status& status, const MemberWish& wish, const MemberList& 
             }));
         plan.reasons.push_back({Level::note, "votes-once-caught-up",
                                 add->name +
-                                    " is a learner until it has caught up; then the cluster "
-                                    "gives it a vote and has " +
+                                    " joins as a learner and is promoted automatically once it has "
+                                    "caught up; the cluster will then have " +
                                     count(to_vote, "voter")});
     }
     if (changed == present) {
-        plan.reasons.push_back({Level::note, "nothing-to-do", "the members are so already"});
+        plan.reasons.push_back(
+            {Level::note, "nothing-to-do", "the membership is already as requested"});
     }
     const bool unsafe = std::ranges::any_of(
         plan.reasons, [](const PlanReason& reason) { return reason.level == Level::unsafe; });
@@ -402,10 +408,6 @@ std::optional<std::string> why_not_live(const Status& status, const Member& memb
     const auto each = planned(status, member, Link::either_way);
     if (each.reachable && each.caught_up) return std::nullopt;
     return reason_not_live(each);
-}
-
-bool tells_of_silence(const std::string& alarm, MemberNumber member) {
-    return doctor::is_alarm_of_silence(alarm, member);
 }
 
 std::string_view to_string(MemberPlan::Verdict verdict) {

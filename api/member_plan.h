@@ -90,9 +90,6 @@ std::string address_now(const Status& status, const statemachine::Member& member
 // as this member can tell, and knows what the others know, or not. None: it would be.
 std::optional<std::string> why_not_live(const Status& status, const statemachine::Member& member);
 
-// The alarm says that this member is not heard from.
-bool tells_of_silence(const std::string& alarm, statemachine::MemberNumber member);
-
 std::string_view to_string(MemberPlan::Verdict verdict);
 std::string_view to_string(PlanReason::Level level);
 

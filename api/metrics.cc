@@ -1,9 +1,11 @@
 #include "api/metrics.h"
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <string_view>
 
+#include "alarms/catalogue.h"
 #include "api/access/ledger.h"
 #include "api/process_use.h"
 #include "api/resources/resources.h"
@@ -45,82 +47,149 @@ private:
     std::string text_;
 };
 
+void write_alarm_counts(Samples& samples, const Status& status) {
+    std::map<std::pair<AlarmCode, AlarmSeverity>, std::size_t> counts;
+    for (const Alarm& alarm : status.alarms) ++counts[{alarm.code, alarm.severity}];
+    samples.head("gavel_alarm", "gauge",
+                 "Number of active alarms on this member, by code and severity. A series is absent "
+                 "while no such alarm is active.");
+    for (const auto& [kind, count] : counts) {
+        const std::string code(definition_of(kind.first).name);
+        const std::string severity(severity_name(kind.second));
+        samples.sample("gavel_alarm", "code=\"" + code + "\",severity=\"" + severity + '"',
+                       std::to_string(count));
+    }
+}
+
 void write_member(Samples& samples, const Status& status) {
-    samples.one("gavel_applied_slot", "gauge", "Last slot executed here.", status.applied);
-    samples.one("gavel_chosen_slot", "gauge", "Last slot of the chosen prefix.", status.chosen);
-    samples.one("gavel_durable_applied_slot", "gauge", "Last slot whose state is on the disk.",
+    samples.one("gavel_applied_slot", "gauge",
+                "Last slot of the replicated log that this member has applied to its state.",
+                status.applied);
+    samples.one("gavel_chosen_slot", "gauge",
+                "Last slot up to which this member knows that every slot of the replicated log is "
+                "committed.",
+                status.chosen);
+    samples.one("gavel_durable_applied_slot", "gauge",
+                "Last applied slot whose resulting state this member has written to disk.",
                 status.durable_applied);
-    samples.one("gavel_ballot_round", "gauge", "Round of the ballot followed.",
+    samples.one("gavel_ballot_round", "gauge",
+                "Round number of the Paxos ballot that this member follows. It increases with "
+                "leader elections.",
                 status.ballot >> 16U);
-    samples.one("gavel_leader_id", "gauge", "Member believed to lead; 0: none.", status.leader_id);
-    samples.one("gavel_is_leader", "gauge", "Whether this member leads.",
+    samples.one(
+        "gavel_leader_id", "gauge",
+        "ID of the member that this member considers the leader, or 0 if it knows of no leader.",
+        status.leader_id);
+    samples.one("gavel_is_leader", "gauge", "1 if this member is the leader, otherwise 0.",
                 status.role == "leader" ? 1 : 0);
-    samples.one("gavel_ready", "gauge", "Whether this member serves.", status.ready ? 1 : 0);
-    samples.one("gavel_lacks_majority", "gauge", "Whether it hears too few voters for an election.",
+    samples.one("gavel_ready", "gauge",
+                "1 if this member is ready to serve requests, as reported by /readyz, otherwise 0.",
+                status.ready ? 1 : 0);
+    samples.one("gavel_lacks_majority", "gauge",
+                "1 if this member has lost quorum (it can reach no leader and too few voters to "
+                "elect one), otherwise 0.",
                 status.lacks_majority ? 1 : 0);
-    samples.one("gavel_epoch", "gauge", "Number of the epoch that governs.", status.epoch);
-    samples.one("gavel_format_level", "gauge", "Format level of the state.", status.format_level);
-    samples.one("gavel_members", "gauge", "Members of the epoch, and of those to come.",
+    samples.one("gavel_epoch", "gauge",
+                "Number of the membership configuration (epoch) that is in effect.", status.epoch);
+    samples.one("gavel_format_level", "gauge",
+                "Format level of the replicated state. It increases when an upgrade is finalised.",
+                status.format_level);
+    samples.one("gavel_members", "gauge",
+                "Number of members in the current and pending membership configurations, including "
+                "learners.",
                 status.members.size());
-    samples.one("gavel_sessions", "gauge", "Live sessions.", status.sessions);
-    samples.one("gavel_keys", "gauge", "Config keys.", status.keys);
-    samples.one("gavel_key_bytes", "gauge", "Bytes of keys and values.", status.key_bytes);
-    samples.one("gavel_lock_waiters", "gauge", "Clients that wait for a lock here.",
-                status.waiting);
-    samples.one("gavel_log_bytes", "gauge", "In use of the log environment.", status.log_bytes);
-    samples.one("gavel_log_oldest_slot", "gauge", "The first that has not been cut.",
+    samples.one("gavel_sessions", "gauge", "Number of active sessions in the cluster.",
+                status.sessions);
+    samples.one("gavel_keys", "gauge", "Number of keys stored in the cluster.", status.keys);
+    samples.one("gavel_key_bytes", "gauge",
+                "Total size of all keys and their current values, in bytes.", status.key_bytes);
+    samples.one("gavel_lock_waiters", "gauge",
+                "Number of clients that are waiting for a lock on this member.", status.waiting);
+    samples.one("gavel_log_bytes", "gauge",
+                "Space used by the replicated log on this member, in bytes.", status.log_bytes);
+    samples.one("gavel_log_oldest_slot", "gauge",
+                "Oldest slot that this member still retains in its replicated log.",
                 status.log_oldest);
-    samples.one("gavel_log_bytes_max", "gauge", "Its largest size.", status.log_bytes_max);
-    samples.one("gavel_state_bytes", "gauge", "Of the rows of the state on the disk.",
+    samples.one("gavel_log_bytes_max", "gauge",
+                "Maximum size of the replicated log on this member, in bytes.",
+                status.log_bytes_max);
+    samples.one("gavel_state_bytes", "gauge",
+                "Approximate size of the state on this member's disk, in bytes.",
                 status.state_bytes);
-    samples.one("gavel_state_bytes_max", "gauge", "Its largest size.", status.state_bytes_max);
-    samples.one("gavel_volume_free_bytes", "gauge", "Free on the volume of the data directory.",
+    samples.one("gavel_state_bytes_max", "gauge",
+                "Configured size limit for the state on disk (--state-map-size), in bytes.",
+                status.state_bytes_max);
+    samples.one("gavel_volume_free_bytes", "gauge",
+                "Free disk space on the volume that holds the data directory, in bytes.",
                 status.volume_free_bytes);
-    samples.one("gavel_state_memory_bytes", "gauge", "Estimated memory of the state.",
+    samples.one("gavel_state_memory_bytes", "gauge",
+                "Estimated memory used by the state on this member, in bytes.",
                 status.state_memory_bytes);
     samples.one("gavel_state_memory_bytes_max", "gauge",
-                "The estimate from which the state may not grow.", status.state_memory_bytes_max);
+                "Limit for gavel_state_memory_bytes, in bytes. Above it, writes that grow the "
+                "state are rejected.",
+                status.state_memory_bytes_max);
     samples.one("gavel_memory_limit_bytes", "gauge",
-                "The memory limit that is closest to being reached.", status.memory_limit_bytes);
-    samples.one("gavel_memory_used_bytes", "gauge", "Unreclaimable memory in use under that limit.",
+                "Size of the memory limit that this member is closest to reaching, in bytes.",
+                status.memory_limit_bytes);
+    samples.one("gavel_memory_used_bytes", "gauge",
+                "Unreclaimable memory that counts towards gavel_memory_limit_bytes, in bytes.",
                 status.memory_used_bytes);
-    samples.one("gavel_history_floor", "gauge", "Changes above this revision are kept.",
+    samples.one("gavel_history_floor", "gauge",
+                "Revision after which changes are retained for watches. A watch cannot resume from "
+                "an earlier revision.",
                 status.history_floor);
-    samples.one("gavel_idempotency_keys", "gauge", "That are remembered.", status.idempotency_keys);
-    samples.one("gavel_idempotency_clients", "gauge", "Client ids of sequenced idempotency keys.",
+    samples.one("gavel_idempotency_keys", "gauge",
+                "Number of plain (not sequenced) idempotency keys that the cluster retains.",
+                status.idempotency_keys);
+    samples.one("gavel_idempotency_clients", "gauge",
+                "Number of client IDs that the cluster retains for sequenced idempotency keys.",
                 status.idempotency_clients);
-    samples.one("gavel_versions", "gauge", "Old values of keys, and deletions, that are kept.",
-                status.versions);
-    samples.one("gavel_version_bytes", "gauge", "Their size, as it is bounded.",
+    samples.one("gavel_versions", "gauge",
+                "Number of old values and deletions retained in the key history.", status.versions);
+    samples.one("gavel_version_bytes", "gauge",
+                "Size of the key history as counted towards its limit, in bytes.",
                 status.version_bytes);
     samples.one("gavel_versions_floor", "gauge",
-                "Lists of keys as of a revision below it are not known any more.",
+                "Oldest revision at which keys can still be listed from the key history.",
                 status.versions_floor);
-    samples.one("gavel_alarms", "gauge", "Alarms raised.", status.alarms.size());
-    samples.one("gavel_elections_total", "counter", "Ballots tried.", status.elections);
-    samples.one("gavel_commits_total", "counter", "Durable transactions of the log.",
-                status.commits);
-    samples.one("gavel_proposals_total", "counter", "Commands proposed here.", status.proposals);
-    samples.one("gavel_reads_total", "counter", "Reads asked for here.", status.reads);
-    samples.one("gavel_snapshots_sent_total", "counter", "Of the state, whole, to other members.",
-                status.snapshots_sent);
-    samples.one("gavel_snapshots_installed_total", "counter", "Of other members' state.",
+    samples.one("gavel_alarms", "gauge", "Total number of active alarms on this member.",
+                status.alarms.size());
+    write_alarm_counts(samples, status);
+    samples.one("gavel_elections_total", "counter",
+                "Number of leader elections (Paxos ballots) that this member has started.",
+                status.elections);
+    samples.one(
+        "gavel_commits_total", "counter",
+        "Number of transactions that this member has durably written to its replicated log.",
+        status.commits);
+    samples.one("gavel_proposals_total", "counter", "Number of commands proposed on this member.",
+                status.proposals);
+    samples.one("gavel_reads_total", "counter", "Number of reads requested on this member.",
+                status.reads);
+    samples.one("gavel_snapshots_sent_total", "counter",
+                "Number of complete state snapshots sent to other members.", status.snapshots_sent);
+    samples.one("gavel_snapshots_installed_total", "counter",
+                "Number of state snapshots received from other members and installed.",
                 status.snapshots_installed);
     samples.one("gavel_snapshots_refused_total", "counter",
-                "Of other members' state: damaged, or not what their hash says.",
+                "Number of state snapshots from other members that were rejected because they were "
+                "corrupt or did not match their hash.",
                 status.snapshots_refused);
-    samples.one("gavel_snapshot_bytes_sent_total", "counter", "Of rows in snapshots.",
-                status.snapshot_bytes_sent);
-    samples.one("gavel_snapshot_bytes_received_total", "counter", "Of rows in snapshots.",
+    samples.one("gavel_snapshot_bytes_sent_total", "counter",
+                "Bytes of snapshot data sent to other members.", status.snapshot_bytes_sent);
+    samples.one("gavel_snapshot_bytes_received_total", "counter",
+                "Bytes of snapshot data received from other members.",
                 status.snapshot_bytes_received);
     samples.head("gavel_paxos_messages_sent_total", "counter",
-                 "To other members since the member began, by kind.");
+                 "Number of Paxos messages sent to other members, by kind.");
     for (const auto& [kind, count] : status.messages_sent) {
         samples.sample("gavel_paxos_messages_sent_total", "kind=\"" + std::string(kind) + '"',
                        std::to_string(count));
     }
     samples.one("gavel_peer_messages_dropped_total", "counter",
-                "For want of room in their queue or on the way to the disk.",
+                "Number of messages to or from other members that were dropped because a network "
+                "or disk queue was full.",
                 status.messages_dropped);
 }
 
@@ -132,7 +201,9 @@ std::string labels_of(std::size_t route) {
 }
 
 void write_answers(Samples& samples, const Metrics& metrics) {
-    samples.head("gavel_http_requests_total", "counter", "Requests answered.");
+    samples.head("gavel_http_requests_total", "counter",
+                 "Number of HTTP requests completed, by method, route and status. Routes of the "
+                 "Consul-compatible API start with 'consul:'.");
     for (const auto& [route, status, count] : metrics.answers()) {
         samples.sample("gavel_http_requests_total",
                        labels_of(route) + ",status=\"" + std::to_string(status) + '"',
@@ -168,13 +239,17 @@ void write_by_route(Samples& samples, const std::string& name, std::string_view 
 
 void write_durations(Samples& samples, const Metrics& metrics) {
     const std::string all = "gavel_http_request_seconds";
-    samples.head(all, "histogram", "From the whole request to its answer, waits included.");
+    samples.head(all, "histogram",
+                 "Time from receiving a complete HTTP request to its response, in seconds, "
+                 "including time spent waiting for a lock or a change.");
     write_histogram(samples, all, "", Histogram::of_work, metrics.durations().read());
     write_by_route(samples, "gavel_http_route_seconds",
-                   "The same by route, of requests that did not ask to wait.", Histogram::of_work,
-                   metrics.work());
+                   "Latency of HTTP requests that did not ask to wait, in seconds, by method and "
+                   "route. A stream is measured until its first byte.",
+                   Histogram::of_work, metrics.work());
     write_by_route(samples, "gavel_http_wait_seconds",
-                   "The same of those that asked to wait for a lock or a change.",
+                   "Duration of HTTP requests that asked to wait for a lock or a change, in "
+                   "seconds, by method and route. Includes those that did not have to wait.",
                    Histogram::of_waits, metrics.waits());
 }
 
@@ -182,41 +257,61 @@ void write_durations(Samples& samples, const Metrics& metrics) {
 void write_process(Samples& samples) {
     const auto process = use_of_this_process();
     if (!process) return;
-    samples.head("process_cpu_seconds_total", "counter", "In user and system mode.");
+    samples.head("process_cpu_seconds_total", "counter",
+                 "Total user and system CPU time used by the process, in seconds.");
     samples.sample("process_cpu_seconds_total", "", std::to_string(process->cpu_seconds));
-    samples.one("process_resident_memory_bytes", "gauge", "In memory, mapped files included.",
+    samples.one("process_resident_memory_bytes", "gauge",
+                "Resident memory of the process, including memory-mapped files, in bytes.",
                 process->resident_bytes);
-    samples.one("process_virtual_memory_bytes", "gauge", "Address space.", process->virtual_bytes);
-    samples.one("process_start_time_seconds", "gauge", "Since 1970.", process->started_at);
-    samples.one("process_open_fds", "gauge", "Open file descriptors.", process->open_files);
-    samples.one("process_max_fds", "gauge", "Their limit.", process->open_files_max);
-    samples.one("process_threads", "gauge", "Threads.", process->threads);
+    samples.one("process_virtual_memory_bytes", "gauge",
+                "Virtual address space of the process, in bytes.", process->virtual_bytes);
+    samples.one("process_start_time_seconds", "gauge",
+                "Start time of the process, in seconds since the Unix epoch.", process->started_at);
+    samples.one("process_open_fds", "gauge",
+                "Number of file descriptors that the process has open.", process->open_files);
+    samples.one("process_max_fds", "gauge",
+                "Maximum number of file descriptors that the process can open.",
+                process->open_files_max);
+    samples.one("process_threads", "gauge", "Number of threads in the process.", process->threads);
 }
 
 void write_http(Samples& samples, const Call& call) {
     const auto& metrics = call.services.metrics;
     write_answers(samples, metrics);
     write_durations(samples, metrics);
-    samples.one("gavel_http_open_connections", "gauge", "Open connections.", metrics.connections);
-    // OpenMetrics would take this name for that of the next family.
-    samples.one("gavel_http_connections", "gauge", "The same as gavel_http_open_connections.",
+    samples.one("gavel_http_open_connections", "gauge", "Number of open client connections.",
                 metrics.connections);
-    samples.one("gavel_http_connections_total", "counter", "Connections accepted.",
+    // OpenMetrics would take this name for that of the next family.
+    samples.one("gavel_http_connections", "gauge",
+                "Number of open client connections. Prefer gavel_http_open_connections, because in "
+                "OpenMetrics this name conflicts with gavel_http_connections_total.",
+                metrics.connections);
+    samples.one("gavel_http_connections_total", "counter", "Number of client connections accepted.",
                 metrics.accepted);
-    samples.one("gavel_http_connections_refused_total", "counter", "Connections over the limit.",
+    samples.one("gavel_http_connections_refused_total", "counter",
+                "Number of client connections rejected because --max-connections was reached.",
                 metrics.refused);
-    samples.one("gavel_http_received_bytes_total", "counter", "Bytes received.", metrics.bytes_in);
-    samples.one("gavel_http_sent_bytes_total", "counter", "Bytes sent.", metrics.bytes_out);
-    samples.one("gavel_http_waiting", "gauge", "Requests that wait for a lock or a change.",
+    samples.one("gavel_http_received_bytes_total", "counter", "Bytes received from clients.",
+                metrics.bytes_in);
+    samples.one("gavel_http_sent_bytes_total", "counter", "Bytes sent to clients.",
+                metrics.bytes_out);
+    samples.one("gavel_http_waiting", "gauge",
+                "Number of HTTP requests that are waiting for a lock or a change.",
                 call.services.waits.taken());
-    samples.one("gavel_http_answer_bytes", "gauge",
-                "Of large answers that clients have not taken yet.", call.services.answers.held());
+    samples.one(
+        "gavel_http_answer_bytes", "gauge",
+        "Bytes of large responses that are buffered because clients have not read them yet.",
+        call.services.answers.held());
     samples.one("gavel_last_backup_timestamp_seconds", "gauge",
-                "When this process last sent a whole backup; 0: never.", metrics.backup_ended_at);
-    samples.one("gavel_http_watches", "gauge", "Event streams.", call.services.watches.taken());
-    samples.head("gavel_http_watches_cut_total", "counter",
-                 "Watchers cut with their position: their client took too little, or the member "
-                 "could not follow.");
+                "Time at which this process last finished sending a backup, in seconds since the "
+                "Unix epoch, or 0 if it has sent none.",
+                metrics.backup_ended_at);
+    samples.one("gavel_http_watches", "gauge", "Number of open event streams (watches).",
+                call.services.watches.taken());
+    samples.head(
+        "gavel_http_watches_cut_total", "counter",
+        "Number of watches that this member closed because they fell behind, by reason: 'client' "
+        "if the client read too slowly, 'member' if the member could not keep up.");
     samples.sample("gavel_http_watches_cut_total", "reason=\"client\"",
                    std::to_string(metrics.watches_cut));
     samples.sample("gavel_http_watches_cut_total", "reason=\"member\"",
@@ -227,21 +322,29 @@ void write_access(Samples& samples, const Call& call) {
     if (!call.pass.is_judged) return;
     const Ledger& ledger = call.services.ledger;
     samples.one("gavel_access_refusals_total", "counter",
-                "Requests refused for their proof, rights or identity's limits.", ledger.refusals);
+                "Number of requests denied because of invalid credentials, missing permissions or "
+                "an identity's limits. Present only when access control is enabled.",
+                ledger.refusals);
     samples.one("gavel_access_anonymous_requests_total", "counter",
-                "Requests served without an identity, apart from probes.",
+                "Number of requests served without an identity, excluding health probes. Present "
+                "only when access control is enabled.",
                 ledger.anonymous_requests);
 }
 
 void write_tls(Samples& samples, const Call& call) {
     const auto& status = call.services.options.tls.status;
     if (!status) return;
-    samples.one("gavel_tls_handshakes_total", "counter", "With clients.",
+    samples.one("gavel_tls_handshakes_total", "counter",
+                "Number of TLS handshakes with clients. Present only when TLS is configured.",
                 call.services.metrics.handshakes);
-    samples.one("gavel_tls_handshakes_failed_total", "counter", "With clients.",
-                call.services.metrics.handshakes_failed);
+    samples.one(
+        "gavel_tls_handshakes_failed_total", "counter",
+        "Number of failed TLS handshakes with clients. Present only when TLS is configured.",
+        call.services.metrics.handshakes_failed);
     constexpr std::string_view name = "gavel_certificate_expires_seconds";
-    samples.head(name, "gauge", "Until the first certificate in that option's file ends.");
+    samples.head(name, "gauge",
+                 "Seconds until the earliest expiry of a certificate in a file, by the option that "
+                 "names the file. Present only when TLS is configured.");
     const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
     const auto endings = status().certificates;
     for (const auto& ending : endings) {
@@ -249,7 +352,10 @@ void write_tls(Samples& samples, const Call& call) {
                        std::to_string((ending.ends - now).count()));
     }
     constexpr std::string_view due = "gavel_certificate_renewal_due";
-    samples.head(due, "gauge", "Whether one in that file is so near its end that it has an alarm.");
+    samples.head(
+        due, "gauge",
+        "1 if a certificate in a file is close enough to expiry to raise an alarm, otherwise 0, by "
+        "the option that names the file. Present only when TLS is configured.");
     for (const auto& ending : endings)
         samples.sample(due, "option=\"" + ending.option + '"', ending.is_near ? "1" : "0");
 }
@@ -298,7 +404,9 @@ std::vector<Metrics::Counted> Metrics::answers() const {
 void get_metrics(const CallPtr& call) {
     with_status(call, [](const Call& back, const Status& status) {
         Samples samples;
-        samples.head("gavel_build_info", "gauge", "Version of this member.");
+        samples.head(
+            "gavel_build_info", "gauge",
+            "Always 1. The version label holds the version of gaveld that this member runs.");
         samples.sample("gavel_build_info", "version=\"" + status.version + '"', "1");
         write_member(samples, status);
         write_http(samples, back);

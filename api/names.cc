@@ -35,20 +35,20 @@ std::size_t token_length(std::string_view text) {
 
 std::optional<Unfit> check_length(std::string_view text, std::size_t bytes_max) {
     if (text.size() <= bytes_max) return std::nullopt;
-    return Unfit{"longer than " + std::to_string(bytes_max) + " bytes"};
+    return Unfit{"must not be longer than " + std::to_string(bytes_max) + " bytes"};
 }
 
 std::optional<Unfit> check_line(std::string_view text, std::size_t bytes_max) {
     if (auto unfit = check_length(text, bytes_max)) return unfit;
     if (is_printable_ascii(text)) return std::nullopt;
-    if (!valid_utf8(text)) return Unfit{"not UTF-8"};
-    if (has_control(text)) return Unfit{"has a control character"};
+    if (!valid_utf8(text)) return Unfit{"must be valid UTF-8"};
+    if (has_control(text)) return Unfit{"must not contain control characters"};
     return std::nullopt;
 }
 
 std::optional<Unfit> check_segment(std::string_view segment) {
-    if (segment.empty()) return Unfit{"has an empty segment"};
-    if (segment == "." || segment == "..") return Unfit{"has a '.' or '..' segment"};
+    if (segment.empty()) return Unfit{"must not contain an empty segment"};
+    if (segment == "." || segment == "..") return Unfit{"must not contain a '.' or '..' segment"};
     return std::nullopt;
 }
 
@@ -68,19 +68,21 @@ std::optional<Unfit> check_prefix(std::string_view prefix) {
 }
 
 std::optional<Unfit> check_name(std::string_view name) {
-    if (name.empty()) return Unfit{"empty"};
+    if (name.empty()) return Unfit{"must not be empty"};
     if (auto unfit = check_prefix(name)) return unfit;
     // Whoever comes from etcd or ZooKeeper writes it so.
-    if (name.starts_with('/')) return Unfit{"has an empty segment: leave out the leading slash"};
-    if (name.ends_with('/')) return Unfit{"has an empty segment: leave out the final slash"};
+    if (name.starts_with('/'))
+        return Unfit{"must not contain an empty segment; remove the leading slash"};
+    if (name.ends_with('/'))
+        return Unfit{"must not contain an empty segment; remove the trailing slash"};
     if (auto unfit = check_whole_segments(name)) return unfit;
     return check_segment(name);
 }
 
 Result<std::string, Unfit> decode_prefix(std::string_view encoded) {
     auto prefix = percent_decode(encoded);
-    if (!prefix) return Unfit{"has a '%' without two hexadecimal digits"};
-    if (prefix->empty()) return Unfit{"empty"};
+    if (!prefix) return Unfit{"contains a '%' that is not followed by two hexadecimal digits"};
+    if (prefix->empty()) return Unfit{"must not be empty"};
     if (auto unfit = check_prefix(*prefix)) return *std::move(unfit);
     std::string_view rest = *prefix;
     if (auto unfit = check_whole_segments(rest)) return *std::move(unfit);
@@ -89,7 +91,7 @@ Result<std::string, Unfit> decode_prefix(std::string_view encoded) {
 
 Result<std::string, Unfit> decode_name(std::string_view encoded) {
     auto name = percent_decode(encoded);
-    if (!name) return Unfit{"has a '%' without two hexadecimal digits"};
+    if (!name) return Unfit{"contains a '%' that is not followed by two hexadecimal digits"};
     if (auto unfit = check_name(*name)) return *std::move(unfit);
     // Said in full: an Unfit, too, could be made of a string.
     return {boost::system::in_place_value, *std::move(name)};
@@ -101,7 +103,7 @@ std::optional<Unfit> check_label(std::string_view label) {
 
 std::optional<Unfit> check_content_type(std::string_view type) {
     if (auto unfit = check_label(type)) return unfit;
-    constexpr const char* otherwise = "not TYPE/SUBTYPE";
+    constexpr const char* otherwise = "must have the form TYPE/SUBTYPE";
     const auto main = token_length(type);
     if (main == 0 || main == type.size() || type[main] != '/') return Unfit{otherwise};
     type.remove_prefix(main + 1);
@@ -116,7 +118,7 @@ std::optional<Unfit> check_member_name(std::string_view name) {
     const bool fits = std::ranges::all_of(
         name, [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-'; });
     if (!fits || name.empty() || name.size() > member_name_bytes_max) {
-        return Unfit{"is not 1 to 63 of a-z, 0-9 and '-'"};
+        return Unfit{"must have 1 to 63 characters from a-z, 0-9 and '-'"};
     }
     return std::nullopt;
 }
@@ -126,10 +128,10 @@ std::optional<Unfit> check_address(std::string_view address) {
     const auto parsed = parse_address(address);
     if (!parsed) return Unfit{parsed.error().what};
     // Members' addresses are compared as texts, so a port has one spelling.
-    if (to_string(*parsed) != address) return Unfit{"has a port with a leading zero"};
+    if (to_string(*parsed) != address) return Unfit{"must not have a leading zero in the port"};
     // A zone means something on one machine only.
     if (is_wildcard(*parsed) || parsed->host.find('%') != std::string::npos) {
-        return Unfit{"is no address that another member can reach"};
+        return Unfit{"must be an address that other members can connect to"};
     }
     return std::nullopt;
 }

@@ -33,7 +33,7 @@ struct ConsulOptions {
     static constexpr std::chrono::milliseconds request_timeout_max{3'000};
 };
 
-// Every bound of the HTTP side, with its default. docs/http-api.md has the table.
+// Every bound of the HTTP side, with its default. docs/limits.md has the table.
 struct ServerOptions {
     unsigned threads = 1;
 

@@ -16,100 +16,99 @@ namespace {
 using Code = ProblemCode;
 
 constexpr std::array kinds{
-    ProblemKind{Code::malformed_request, 400, "malformed-request", "Not an HTTP request", false},
-    ProblemKind{Code::malformed_body, 400, "malformed-body", "The body is not fit", false},
-    ProblemKind{Code::bad_parameter, 400, "bad-parameter", "A parameter is not fit", false},
+    ProblemKind{Code::malformed_request, 400, "malformed-request", "Malformed HTTP request", false},
+    ProblemKind{Code::malformed_body, 400, "malformed-body", "Invalid request body", false},
+    ProblemKind{Code::bad_parameter, 400, "bad-parameter", "Invalid parameter", false},
     ProblemKind{Code::unknown_parameter, 400, "unknown-parameter", "Unknown parameter", false},
-    ProblemKind{Code::bad_name, 400, "bad-name", "The name is not allowed", false},
-    ProblemKind{Code::bad_header, 400, "bad-header", "A header field is not fit", false},
-    ProblemKind{Code::unsupported_header, 400, "unsupported-header",
-                "A header field is not supported here", false},
-    ProblemKind{Code::unsupported_mode, 400, "unsupported-mode", "Unsupported mode", false},
-    ProblemKind{Code::value_not_json, 400, "value-not-json", "The value is not JSON", false},
-    ProblemKind{Code::tls_required, 400, "tls-required", "This port speaks TLS", false},
-    ProblemKind{Code::unauthenticated, 401, "unauthenticated", "The proof does not count", false},
-    ProblemKind{Code::forbidden, 403, "forbidden", "The caller may not do that", false},
-    ProblemKind{Code::certificate_required, 403, "certificate-required", "A certificate is needed",
-                false},
+    ProblemKind{Code::bad_name, 400, "bad-name", "Invalid name", false},
+    ProblemKind{Code::bad_header, 400, "bad-header", "Invalid header", false},
+    ProblemKind{Code::unsupported_header, 400, "unsupported-header", "Unsupported header", false},
+    ProblemKind{Code::unsupported_mode, 400, "unsupported-mode", "Unsupported lock mode", false},
+    ProblemKind{Code::value_not_json, 400, "value-not-json", "Value is not valid JSON", false},
+    ProblemKind{Code::tls_required, 400, "tls-required", "TLS required", false},
+    ProblemKind{Code::unauthenticated, 401, "unauthenticated", "Authentication failed", false},
+    ProblemKind{Code::forbidden, 403, "forbidden", "Permission denied", false},
+    ProblemKind{Code::certificate_required, 403, "certificate-required",
+                "Client certificate required", false},
     ProblemKind{Code::origin_not_allowed, 403, "origin-not-allowed", "Origin not allowed", false},
-    ProblemKind{Code::not_found, 404, "not-found", "There is no such resource", false},
-    ProblemKind{Code::session_not_found, 404, "session-not-found", "No such session", false},
-    ProblemKind{Code::key_not_found, 404, "key-not-found", "No such key", false},
-    ProblemKind{Code::member_not_found, 404, "member-not-found", "No such member", false},
-    ProblemKind{Code::quota_not_found, 404, "quota-not-found", "No such quota", false},
-    ProblemKind{Code::schema_not_found, 404, "schema-not-found", "No such schema", false},
-    ProblemKind{Code::policy_not_found, 404, "policy-not-found", "No such policy", false},
-    ProblemKind{Code::identity_not_found, 404, "identity-not-found", "No such identity", false},
-    ProblemKind{Code::token_not_found, 404, "token-not-found", "No such token", false},
+    ProblemKind{Code::not_found, 404, "not-found", "Resource not found", false},
+    ProblemKind{Code::session_not_found, 404, "session-not-found", "Session not found", false},
+    ProblemKind{Code::key_not_found, 404, "key-not-found", "Key not found", false},
+    ProblemKind{Code::member_not_found, 404, "member-not-found", "Member not found", false},
+    ProblemKind{Code::quota_not_found, 404, "quota-not-found", "Quota not found", false},
+    ProblemKind{Code::schema_not_found, 404, "schema-not-found", "Schema not found", false},
+    ProblemKind{Code::policy_not_found, 404, "policy-not-found", "Policy not found", false},
+    ProblemKind{Code::identity_not_found, 404, "identity-not-found", "Identity not found", false},
+    ProblemKind{Code::token_not_found, 404, "token-not-found", "Access token not found", false},
     ProblemKind{Code::method_not_allowed, 405, "method-not-allowed", "Method not allowed", false},
-    ProblemKind{Code::request_timeout, 408, "request-timeout", "The request came too slowly", true},
-    ProblemKind{Code::lock_held, 409, "lock-held", "The lock is held", true},
-    ProblemKind{Code::deadlock, 409, "deadlock", "The wait would never end", false},
-    ProblemKind{Code::mode_mismatch, 409, "mode-mismatch", "Held in the other mode", false},
-    ProblemKind{Code::limit_mismatch, 409, "limit-mismatch", "Shared under another limit", false},
-    ProblemKind{Code::already_waiting, 409, "already-waiting", "Waited for by another request",
+    ProblemKind{Code::request_timeout, 408, "request-timeout", "Request not received in time",
+                true},
+    ProblemKind{Code::lock_held, 409, "lock-held", "Lock is held", true},
+    ProblemKind{Code::deadlock, 409, "deadlock", "Deadlock detected", false},
+    ProblemKind{Code::mode_mismatch, 409, "mode-mismatch", "Lock mode mismatch", false},
+    ProblemKind{Code::limit_mismatch, 409, "limit-mismatch", "Shared lock limit mismatch", false},
+    ProblemKind{Code::already_waiting, 409, "already-waiting",
+                "Session is already waiting for the lock", false},
+    ProblemKind{Code::already_held, 409, "already-held", "Session already holds some of the locks",
                 false},
-    ProblemKind{Code::already_held, 409, "already-held", "Some of the locks are held already",
+    ProblemKind{Code::not_holder, 409, "not-holder", "Not the lock holder", false},
+    ProblemKind{Code::stale_token, 409, "stale-token", "Stale fencing token", false},
+    ProblemKind{Code::too_much_at_once, 409, "too-much-at-once",
+                "Operation too large for one write", false},
+    ProblemKind{Code::epoch_mismatch, 409, "epoch-mismatch", "Membership changed concurrently",
+                true},
+    ProblemKind{Code::members_refused, 409, "members-refused", "Invalid membership change", false},
+    ProblemKind{Code::unsafe_change, 409, "unsafe-change", "Unsafe membership change", false},
+    ProblemKind{Code::not_caught_up, 409, "not-caught-up", "Member has not caught up", true},
+    ProblemKind{Code::cannot_lead, 409, "cannot-lead", "Member cannot become the leader", false},
+    ProblemKind{Code::needs_level, 409, "needs-level", "Newer format level required", false},
+    ProblemKind{Code::upgrade_blocked, 409, "upgrade-blocked", "Upgrade cannot be finalised",
                 false},
-    ProblemKind{Code::not_holder, 409, "not-holder", "Not the holder of the lock", false},
-    ProblemKind{Code::stale_token, 409, "stale-token", "The token is not live", false},
-    ProblemKind{Code::too_much_at_once, 409, "too-much-at-once", "More than one write may do",
+    ProblemKind{Code::future_revision, 409, "future-revision", "Revision is in the future", true},
+    ProblemKind{Code::schema_conflict, 409, "schema-conflict", "Existing values violate the schema",
                 false},
-    ProblemKind{Code::epoch_mismatch, 409, "epoch-mismatch", "The members changed meanwhile", true},
-    ProblemKind{Code::members_refused, 409, "members-refused", "Not a possible set of members",
+    ProblemKind{Code::access_refused, 409, "access-refused", "Invalid access control change",
                 false},
-    ProblemKind{Code::unsafe_change, 409, "unsafe-change", "The change could stop the cluster",
-                false},
-    ProblemKind{Code::not_caught_up, 409, "not-caught-up", "The member has not caught up", true},
-    ProblemKind{Code::cannot_lead, 409, "cannot-lead", "The member cannot lead", false},
-    ProblemKind{Code::needs_level, 409, "needs-level", "The cluster's format level is too old",
-                false},
-    ProblemKind{Code::upgrade_blocked, 409, "upgrade-blocked", "Not all members can follow", false},
-    ProblemKind{Code::future_revision, 409, "future-revision", "The revision is yet to come", true},
-    ProblemKind{Code::schema_conflict, 409, "schema-conflict",
-                "Values that are there do not fit the schema", false},
-    ProblemKind{Code::access_refused, 409, "access-refused", "Not a possible change of access",
-                false},
-    ProblemKind{Code::compacted, 410, "compacted", "That history is forgotten", false},
-    ProblemKind{Code::other_cluster, 410, "other-cluster", "That history is another cluster's",
+    ProblemKind{Code::compacted, 410, "compacted", "Revision has been compacted", false},
+    ProblemKind{Code::other_cluster, 410, "other-cluster", "Revision belongs to another cluster",
                 false},
     ProblemKind{Code::precondition_failed, 412, "precondition-failed", "Precondition failed",
                 false},
-    ProblemKind{Code::body_too_large, 413, "body-too-large", "The body is too large", false},
-    ProblemKind{Code::target_too_long, 414, "target-too-long", "The target is too long", false},
-    ProblemKind{Code::unsupported_encoding, 415, "unsupported-encoding", "Unsupported encoding",
+    ProblemKind{Code::body_too_large, 413, "body-too-large", "Request body too large", false},
+    ProblemKind{Code::target_too_long, 414, "target-too-long", "Request target too long", false},
+    ProblemKind{Code::unsupported_encoding, 415, "unsupported-encoding",
+                "Unsupported content encoding", false},
+    ProblemKind{Code::header_too_large, 431, "header-too-large", "Request headers too large",
                 false},
-    ProblemKind{Code::header_too_large, 431, "header-too-large", "The header is too large", false},
-    ProblemKind{Code::expectation_failed, 417, "expectation-failed", "Unknown expectation", false},
-    ProblemKind{Code::host_not_allowed, 421, "host-not-allowed", "Host not served here", false},
+    ProblemKind{Code::expectation_failed, 417, "expectation-failed", "Unsupported Expect header",
+                false},
+    ProblemKind{Code::host_not_allowed, 421, "host-not-allowed", "Host not allowed", false},
     ProblemKind{Code::idempotency_key_reused, 422, "idempotency-key-reused",
-                "The Idempotency-Key was used for another request", false},
+                "Idempotency key reused for a different request", false},
     ProblemKind{Code::idempotency_key_expired, 422, "idempotency-key-expired",
-                "The sequenced Idempotency-Key has expired", false},
-    ProblemKind{Code::rollback_too_large, 422, "rollback-too-large", "The rollback is too large",
+                "Sequenced idempotency key expired", false},
+    ProblemKind{Code::rollback_too_large, 422, "rollback-too-large", "Rollback too large", false},
+    ProblemKind{Code::bad_schema, 422, "bad-schema", "Invalid schema", false},
+    ProblemKind{Code::schema_violation, 422, "schema-violation", "Value violates its schema",
                 false},
-    ProblemKind{Code::bad_schema, 422, "bad-schema", "Not a schema that values can be held to",
-                false},
-    ProblemKind{Code::schema_violation, 422, "schema-violation",
-                "The value does not fit its schema", false},
-    ProblemKind{Code::limit_reached, 429, "limit-reached", "A limit is reached", true},
+    ProblemKind{Code::limit_reached, 429, "limit-reached", "Limit reached", true},
     ProblemKind{Code::storage_limit_reached, 507, "storage-limit-reached",
-                "The store of keys is full", false},
-    ProblemKind{Code::quota_exceeded, 507, "quota-exceeded", "A quota would be exceeded", false},
+                "Key storage limit reached", false},
+    ProblemKind{Code::quota_exceeded, 507, "quota-exceeded", "Quota exceeded", false},
     ProblemKind{Code::storage_full, 507, "storage-full", "Not enough disk space or memory", false},
     ProblemKind{Code::unknown_method, 501, "unknown-method", "Unknown method", false},
-    ProblemKind{Code::no_leader, 503, "no-leader", "There is no leader", true},
-    ProblemKind{Code::schema_changed, 503, "schema-changed", "The schema keeps changing", true},
-    ProblemKind{Code::overloaded, 503, "overloaded", "Too much at once", true},
-    ProblemKind{Code::shutting_down, 503, "shutting-down", "The member is stopping", true},
-    ProblemKind{Code::request_too_old, 503, "request-too-old", "The request came too late", true},
-    ProblemKind{Code::not_ready, 503, "not-ready", "The member is not ready", true},
-    ProblemKind{Code::rights_changed, 503, "rights-changed", "The caller's rights have changed",
+    ProblemKind{Code::no_leader, 503, "no-leader", "No leader", true},
+    ProblemKind{Code::schema_changed, 503, "schema-changed", "Schema changed during validation",
                 true},
-    ProblemKind{Code::audit_failed, 503, "audit-failed", "The audit cannot be written", true},
-    ProblemKind{Code::timed_out, 504, "timed-out", "Not done in time", true},
-    ProblemKind{Code::outcome_unknown, 504, "outcome-unknown", "The outcome is not known", false},
-    ProblemKind{Code::http_version, 505, "http-version", "HTTP version not served", false},
+    ProblemKind{Code::overloaded, 503, "overloaded", "Member is overloaded", true},
+    ProblemKind{Code::shutting_down, 503, "shutting-down", "Member is shutting down", true},
+    ProblemKind{Code::request_too_old, 503, "request-too-old", "Request too old", true},
+    ProblemKind{Code::not_ready, 503, "not-ready", "Member is not ready", true},
+    ProblemKind{Code::rights_changed, 503, "rights-changed", "Permissions changed", true},
+    ProblemKind{Code::audit_failed, 503, "audit-failed", "Audit log cannot be written", true},
+    ProblemKind{Code::timed_out, 504, "timed-out", "Request timed out", true},
+    ProblemKind{Code::outcome_unknown, 504, "outcome-unknown", "Outcome unknown", false},
+    ProblemKind{Code::http_version, 505, "http-version", "HTTP version not supported", false},
 };
 
 constexpr bool in_order() {
@@ -155,9 +154,9 @@ Problem held(const statemachine::LockHeld& outcome) {
         detail += "held by session " + session_id(outcome.holder);
         if (outcome.others > 0) detail += " and " + std::to_string(outcome.others) + " more";
     } else if (outcome.token != 0) {
-        detail += "under the lock-delay of a lapsed session";
+        detail += "unavailable during the lock-delay of an expired session";
     } else {
-        detail += "free again, or another one's turn";
+        detail += "no longer held, or reserved for an earlier waiter";
     }
     return {Code::lock_held, std::move(detail), members_of(json)};
 }
@@ -191,31 +190,34 @@ Problem refused(const statemachine::LockRefused& outcome) {
     };
     switch (outcome.reason) {
         case Reason::mode:
-            return problem(Code::mode_mismatch, "the session has " + outcome.lock +
-                                                    " in the other mode: release it first");
+            return problem(Code::mode_mismatch, "the session already holds or waits for " +
+                                                    outcome.lock +
+                                                    " in the other mode; release it first");
         case Reason::limit:
             json.number("lock_limit", outcome.limit);
             return problem(Code::limit_mismatch,
                            outcome.limit == 0 ? outcome.lock + " is shared without a limit"
-                                              : outcome.lock + " is shared under the limit " +
+                                              : outcome.lock + " is shared with a limit of " +
                                                     std::to_string(outcome.limit));
         case Reason::waiting:
             return problem(Code::already_waiting,
-                           "the session waits for " + outcome.lock +
-                               " by another request: leave that queue first");
+                           "the session is already waiting for " + outcome.lock +
+                               " in another request; leave that queue first");
         case Reason::held:
             break;
     }
     return problem(Code::already_held,
-                   "the session holds " + outcome.lock + " already, but not all by one grant");
+                   "the session already holds " + outcome.lock +
+                       ", but did not acquire all the requested locks together");
 }
 
 std::string why_not(const statemachine::NotHolder& outcome) {
     static_assert(fields_of<statemachine::NotHolder> == 2);
     if (outcome.sharing > 0) {
-        return std::to_string(outcome.sharing) + " sessions have that token: name one as well";
+        return std::to_string(outcome.sharing) +
+               " sessions share this fencing token; specify the session as well";
     }
-    if (outcome.holder == 0) return "nobody holds the lock";
+    if (outcome.holder == 0) return "the lock is not held";
     return "session " + session_id(outcome.holder) + " holds the lock";
 }
 
@@ -226,28 +228,29 @@ std::string why(const statemachine::MembersRefused& outcome) {
         case Reason::no_such_member:
             return "there is no " + member;
         case Reason::name_taken:
-            return member + " has that name";
+            return member + " already has this name";
         case Reason::address_taken:
-            return member + " has that peer address";
+            return member + " already has this peer address";
         case Reason::registered_otherwise:
-            return "this directory was registered as " + member +
-                   " under another name or peer address: start it with those, or remove " + member +
-                   " and use an empty directory";
+            return "this data directory is registered as " + member +
+                   " with a different name or peer address; start it with the registered values, "
+                   "or remove " +
+                   member + " and use an empty data directory";
         case Reason::no_voter_left:
-            return "no voter would be left";
+            return "the cluster would have no voters";
         case Reason::too_many_voters:
-            return "there would be more voters than a cluster may have";
+            return "the cluster would exceed the maximum number of voters";
         case Reason::too_many_members:
-            return "there would be more members than a cluster may have";
+            return "the cluster would exceed the maximum number of members";
         case Reason::too_many_pending:
-            return "too many changes do not govern yet";
+            return "too many membership changes are pending; wait until they take effect";
         case Reason::old_program:
-            return "the newcomer's program does not know the cluster's format level: join with a "
-                   "newer gaveld";
+            return "the joining member does not support the cluster's format level; join with a "
+                   "newer version of gaveld";
         case Reason::ids_used_up:
             break;
     }
-    return "every member number was given out once";
+    return "all member IDs have been used";
 }
 
 Problem refused(const statemachine::MembersRefused& outcome) {
@@ -266,33 +269,35 @@ Problem refused(const statemachine::RollBackRefused& outcome) {
         case Reason::compacted:
             return compacted(outcome.key, outcome.oldest);
         case Reason::future:
-            return {Code::future_revision, "to_revision is yet to come"};
+            return {Code::future_revision, "to_revision is newer than the current revision"};
         case Reason::changed: {
             JsonWriter json;
             return {Code::precondition_failed,
-                    "'" + outcome.key + "' is not what it was at if_as_at; nothing was done",
+                    "'" + outcome.key +
+                        "' has changed since the revision in if_as_at; nothing was done",
                     ',' + json.text("key", outcome.key).take()};
         }
         case Reason::too_many_keys:
             return {Code::rollback_too_large,
-                    "it would change more than 10000 keys, or look at more than 100000"};
+                    "the rollback would change more than 10000 keys or examine more than 100000; "
+                    "use a longer prefix"};
         case Reason::too_large:
             break;
     }
     return {Code::rollback_too_large,
-            "it would put back more than 4 MiB: each changed key counts with its value, name, "
-            "content type, author, reason and 128 bytes"};
+            "the rollback would restore more than 4 MiB, counting each changed key's value, name, "
+            "content type, author and reason plus 128 bytes; use a longer prefix"};
 }
 
 Problem limit(statemachine::LimitReached::What what) {
     using What = statemachine::LimitReached::What;
     const auto problem = [](Code code, std::string_view limit, std::string_view of) {
-        return Problem{code, "the cluster holds as many " + std::string(of) + " as it may",
+        return Problem{code, "the limit on " + std::string(of) + " has been reached",
                        ",\"limit\":\"" + std::string(limit) + '"'};
     };
     const auto own = [](const std::string& limit, const std::string& of) {
         return Problem{Code::limit_reached,
-                       "the caller's identity has as many " + of + " as it may",
+                       "the caller's identity has reached its limit on " + of + "",
                        R"(,"limit":"identity_)" + limit + '"'};
     };
     switch (what) {
@@ -309,22 +314,22 @@ Problem limit(statemachine::LimitReached::What what) {
         case What::own_idempotency_keys:
             return own("idempotency_keys", "idempotency keys");
         case What::own_waits:
-            return own("waits", "waits for locks");
+            return own("waits", "pending lock requests");
         case What::sessions:
             return problem(Code::limit_reached, "sessions", "sessions");
         case What::locks:
             return problem(Code::limit_reached, "locks", "held locks");
         case What::locks_per_session:
-            return problem(Code::limit_reached, "locks_per_session", "locks of this session");
+            return problem(Code::limit_reached, "locks_per_session", "locks per session");
         case What::waiters:
             return problem(Code::limit_reached, "waiters", "waiting clients");
         case What::keys:
             return problem(Code::storage_limit_reached, "keys", "keys");
         case What::key_bytes:
-            return problem(Code::storage_limit_reached, "key_bytes", "bytes of keys and values");
+            return problem(Code::storage_limit_reached, "key_bytes",
+                           "the total size of keys and values");
         case What::keys_per_session:
-            return problem(Code::limit_reached, "keys_per_session",
-                           "ephemeral keys of this session");
+            return problem(Code::limit_reached, "keys_per_session", "ephemeral keys per session");
         case What::quotas:
             return problem(Code::limit_reached, "quotas", "quotas");
         case What::schemas:
@@ -354,18 +359,18 @@ Problem too_much(statemachine::TooMuch::What what) {
     switch (what) {
         case What::keys_deleted:
             return problem(
-                "there are more than " + std::to_string(limits.deleted_at_once) +
-                    " keys; delete some of them first, what is below longer names or one by one",
+                "the request would delete more than " + std::to_string(limits.deleted_at_once) +
+                    " keys; delete them in smaller batches, by longer prefixes or individually",
                 "keys_deleted", limits.deleted_at_once);
         case What::bytes_compared:
             return problem(
-                "the values to compare as JSON have more than 4 MiB; compare their revisions",
+                "the values to compare as JSON exceed 4 MiB; compare their revisions instead",
                 "bytes_compared", limits.compared_at_once);
         case What::bytes_got:
             break;
     }
-    return problem("the values to get have more than 4 MiB; get fewer at once", "bytes_got",
-                   limits.got_at_once);
+    return problem("the values to read exceed 4 MiB; read fewer keys in one transaction",
+                   "bytes_got", limits.got_at_once);
 }
 
 Problem exceeded(const statemachine::QuotaExceeded& outcome) {
@@ -374,16 +379,16 @@ Problem exceeded(const statemachine::QuotaExceeded& outcome) {
     constexpr std::string_view names[] = {"bytes", "keys", "sessions"};
     const auto name = names[static_cast<std::size_t>(outcome.what)];
     const auto number = [](std::uint64_t value) { return std::to_string(value); };
-    const std::string whose =
-        outcome.prefix.empty() ? "of everything" : "of the keys under '" + outcome.prefix + "'";
+    const std::string whose = outcome.prefix.empty() ? "for the whole cluster"
+                                                     : "for the prefix '" + outcome.prefix + "'";
     JsonWriter quota;
     quota.open('{').text("prefix", outcome.prefix).text("what", name);
     quota.number("limit", outcome.limit).number("used", outcome.used);
     quota.number("asked", outcome.more).close('}');
     return {Code::quota_exceeded,
             "the quota " + whose + " is " + number(outcome.limit) + ' ' + std::string(name) + ", " +
-                number(outcome.used) + " are in use, and this asks for " + number(outcome.more) +
-                " more",
+                number(outcome.used) + " are in use, and this request needs " +
+                number(outcome.more) + " more",
             ",\"quota\":" + quota.take()};
 }
 
@@ -397,9 +402,9 @@ Problem compacted(std::string_view key, statemachine::Revision oldest) {
     if (!key.empty()) json.text("key", key);
     const auto members = json.take();
     const std::string what =
-        key.empty() ? "what the keys were" : "what '" + std::string(key) + "' was";
+        key.empty() ? "the key history" : "the history of '" + std::string(key) + "'";
     return {Code::compacted,
-            what + " is known from revision " + std::to_string(oldest) + " on only",
+            what + " is available only from revision " + std::to_string(oldest) + " onwards",
             ',' + members.substr(1)};
 }
 
@@ -459,30 +464,32 @@ Response to_response(const Problem& problem, std::string_view request_id) {
 
 Problem to_problem(const Failure& failure, bool has_idempotency_key) {
     switch (failure.kind) {
+            // Released clients match on "; nothing was done", here and in every other detail.
         case Failure::Kind::no_leader:
-            return {Code::no_leader, "no leader is known; nothing was done"};
+            return {Code::no_leader, "this member knows of no leader; nothing was done"};
         case Failure::Kind::unreadable:
             return {Code::malformed_body,
-                    "the request exceeds what one command may hold; nothing was done"};
+                    "the request exceeds the maximum size of a command; nothing was done"};
         case Failure::Kind::needs_level:
             return {Code::needs_level,
-                    "this needs a newer format level: upgrade all members, then run gavel upgrade; "
-                    "nothing was done"};
+                    "this request requires a newer format level: upgrade all members, then run "
+                    "'gavel upgrade'; nothing was done"};
         case Failure::Kind::overloaded:
-            return {
-                Code::overloaded,
-                "a queue of the member is full, or it cannot write to its disk; nothing was done"};
+            return {Code::overloaded,
+                    "the member's request queue is full, or it cannot write to its disk; nothing "
+                    "was done"};
         case Failure::Kind::shutting_down:
-            return {Code::shutting_down, "the member is stopping; nothing was done"};
+            return {Code::shutting_down, "the member is shutting down; nothing was done"};
         case Failure::Kind::timed_out:
-            return {Code::timed_out, "could not be confirmed in time; nothing was changed"};
+            return {Code::timed_out,
+                    "the request could not be confirmed before the timeout; nothing was changed"};
         case Failure::Kind::outcome_unknown:
             break;
     }
     Problem problem{Code::outcome_unknown,
-                    "the write may or may not have been done, or may yet be"};
-    problem.detail += has_idempotency_key ? "; send it again with the same Idempotency-Key"
-                                          : "; look before you send it again";
+                    "the write may or may not have been applied, and may still be applied later"};
+    problem.detail += has_idempotency_key ? "; retry with the same Idempotency-Key"
+                                          : "; check the current state before you retry";
     problem.safe_to_repeat = has_idempotency_key;
     return problem;
 }
@@ -498,7 +505,8 @@ Problem to_problem(const statemachine::Outcome& outcome) {
                        static_assert(fields_of<SessionNotFound> == 1);
                        return Problem{Code::session_not_found,
                                       "session " + session_id(no.session) +
-                                          " has ended, was asked to let go, or never was"};
+                                          " has expired, was closed, was asked to release its "
+                                          "locks, or never existed"};
                    },
                    [](const LockHeld& no) { return held(no); },
                    [](const LockQueued& no) { return held({.position = no.position}); },
@@ -506,16 +514,16 @@ Problem to_problem(const statemachine::Outcome& outcome) {
                        return Problem{Code::not_holder, why_not(no)};
                    },
                    [](const RuleNotFound&) {
-                       return Problem{Code::not_found, "none is set for that prefix"};
+                       return Problem{Code::not_found, "nothing is configured for this prefix"};
                    },
                    [](const KeyNotFound&) {
-                       return Problem{Code::key_not_found, "there is no such key"};
+                       return Problem{Code::key_not_found, "the key does not exist"};
                    },
                    [](const PreconditionFailed& no) {
                        static_assert(fields_of<PreconditionFailed> == 1);
                        return Problem{Code::precondition_failed,
                                       no.present == 0
-                                          ? "there is no such key"
+                                          ? "the key does not exist"
                                           : "the key is at revision " + std::to_string(no.present),
                                       ",\"revision\":" + std::to_string(no.present)};
                    },
@@ -529,33 +537,35 @@ Problem to_problem(const statemachine::Outcome& outcome) {
                    },
                    [](const StaleToken& no) {
                        static_assert(fields_of<StaleToken> == 1);
-                       return Problem{Code::stale_token,
-                                      no.live == 0 ? "nobody holds the lock"
-                                                   : "the live token is " + std::to_string(no.live),
-                                      ",\"token\":" + std::to_string(no.live)};
+                       return Problem{
+                           Code::stale_token,
+                           no.live == 0 ? "the lock is not held"
+                                        : "the current fencing token is " + std::to_string(no.live),
+                           ",\"token\":" + std::to_string(no.live)};
                    },
                    [](const QuotaExceeded& no) { return exceeded(no); },
                    [](const SchemaChanged&) {
                        return Problem{Code::schema_changed,
-                                      "while the value was judged another schema was set, again "
-                                      "and again; nothing was done"};
+                                      "the schema changed repeatedly while the value was being "
+                                      "validated; nothing was done"};
                    },
                    [](const StorageFull&) {
-                       return Problem{Code::storage_full,
-                                      "a member has no disk space or memory for a larger state, "
-                                      "and its alarms say which; "
-                                      "deletes and smaller values still work"};
+                       return Problem{
+                           Code::storage_full,
+                           "a member does not have enough disk space or memory to store more data; "
+                           "check its alarms. Deletes and writes of smaller values still succeed"};
                    },
                    [](const IdempotencyKeyReused&) {
-                       return Problem{Code::idempotency_key_reused,
-                                      "method, target, body, Content-Type, Gavel-Lock or a "
-                                      "condition differs from the first use"};
+                       return Problem{
+                           Code::idempotency_key_reused,
+                           "the method, target, body, Content-Type, Gavel-Lock or a condition "
+                           "differs from the first request with this Idempotency-Key"};
                    },
                    [](const IdempotencyKeyExpired& no) { return expired_key(no); },
                    [](const EpochMismatch& no) {
                        static_assert(fields_of<EpochMismatch> == 1);
                        return Problem{Code::epoch_mismatch,
-                                      "the members changed meanwhile: the newest epoch is " +
+                                      "the membership changed concurrently; the latest epoch is " +
                                           std::to_string(no.present),
                                       ",\"epoch\":" + std::to_string(no.present)};
                    },
@@ -566,7 +576,9 @@ Problem to_problem(const statemachine::Outcome& outcome) {
                    [](const Deadlock& no) { return deadlocked(no); },
                    [](const LockRefused& no) { return refused(no); },
                    [](const RequestTooOld&) {
-                       return Problem{Code::request_too_old, "nothing was done; send it again"};
+                       return Problem{
+                           Code::request_too_old,
+                           "the request was delayed for too long and was not applied; retry it"};
                    },
                    unexpected},
         outcome);

@@ -11,7 +11,7 @@
 namespace gavel::api {
 
 // Everything that can be answered instead of what was asked. The slugs and HTTP codes of these
-// stand in problem.cc and nowhere else; docs/http-api.md has the table.
+// stand in problem.cc and nowhere else; docs/reference/errors.md lists them.
 enum class ProblemCode : std::uint8_t {
     malformed_request,
     malformed_body,

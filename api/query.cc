@@ -16,10 +16,11 @@ constexpr std::size_t parameters_max = 256;
 Problem unknown(std::string_view name, std::span<const std::string_view> known) {
     std::size_t shown = 64;
     while (shown < name.size() && !starts_character(name[shown])) --shown;
-    std::string detail = "there is no parameter '" + std::string(name.substr(0, shown)) + "' here";
+    std::string detail = "unknown parameter '" + std::string(name.substr(0, shown)) + "'";
     if (!known.empty()) {
-        detail += "; there are:";
-        for (const auto& each : known) detail.append(" ").append(each);
+        detail += "; valid parameters:";
+        for (const auto& each : known)
+            detail.append(detail.ends_with(':') ? " " : ", ").append(each);
     }
     return {ProblemCode::unknown_parameter, detail};
 }
@@ -42,14 +43,15 @@ Result<Parameters, Problem> Parameters::parse(std::string_view query,
         auto name = percent_decode(part.substr(0, equals));
         auto value = percent_decode(equals < part.size() ? part.substr(equals + 1) : "");
         if (!name || !value || !valid_utf8(*name) || !valid_utf8(*value)) {
-            return Problem{ProblemCode::bad_parameter, "the query is not percent-encoded UTF-8"};
+            return Problem{ProblemCode::bad_parameter,
+                           "the query string must be percent-encoded UTF-8"};
         }
         if (!among(known, *name)) return unknown(*name, known);
         if (!among(repeatable, *name) && parsed.find(*name) != nullptr) {
-            return bad_parameter(*name, "given twice");
+            return bad_parameter(*name, "must not be given more than once");
         }
         if (parsed.given_.size() == parameters_max) {
-            return bad_parameter(*name, "more than 256 parameters");
+            return bad_parameter(*name, "the query string has more than 256 parameters");
         }
         parsed.given_.push_back({*std::move(name), *std::move(value), equals < part.size()});
     }
@@ -79,13 +81,13 @@ Result<bool, Problem> Parameters::flag(std::string_view name) const {
     // Python writes True.
     if (value == nullptr || lower(*value) == "false") return false;
     if (lower(*value) == "true" || value->empty()) return true;
-    return bad_parameter(name, "is true or false");
+    return bad_parameter(name, "must be true or false");
 }
 
 Result<bool, Problem> Parameters::permission(std::string_view name) const {
     const auto* given = look_up(name);
     if (given != nullptr && given->has_equals && given->value.empty()) {
-        return bad_parameter(name, "is true or false, and nothing stands behind its '='");
+        return bad_parameter(name, "must be true or false, but the value after '=' is empty");
     }
     return flag(name);
 }
@@ -94,7 +96,7 @@ Result<std::optional<std::uint64_t>, Problem> Parameters::number(std::string_vie
     const auto* value = find(name);
     if (value == nullptr) return std::optional<std::uint64_t>();
     const auto number = parse_number(*value);
-    if (!number) return bad_parameter(name, "is not a whole number below 2^53");
+    if (!number) return bad_parameter(name, "must be a non-negative integer below 2^53");
     return number;
 }
 
@@ -103,9 +105,9 @@ Result<std::optional<std::chrono::milliseconds>, Problem> Parameters::duration(
     const auto* value = find(name);
     if (value == nullptr) return std::optional<std::chrono::milliseconds>();
     const auto duration = parse_duration(*value);
-    if (!duration) return bad_parameter(name, "is not a duration such as 250ms, 15s or 2m");
+    if (!duration) return bad_parameter(name, "must be a duration such as 250ms, 15s or 2m");
     if (*duration > longest) {
-        return bad_parameter(name, "is longer than " + format_duration(longest));
+        return bad_parameter(name, "must not be longer than " + format_duration(longest));
     }
     return duration;
 }

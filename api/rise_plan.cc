@@ -9,24 +9,26 @@ std::optional<Obstacle> obstacle_at(const MemberView& view, bool is_heard) {
     const auto id = view.member.id;
     const std::string who = "member " + std::to_string(id) + " (" + view.member.name + ')';
     if (!is_heard || view.newest_level == 0) {
-        return Obstacle{.code = "not-in-touch",
-                        .detail = who + " is not heard from",
-                        .remedy = "start it with the new gaveld, or remove it: gavel member rm " +
-                                  std::to_string(id),
-                        .member = id,
-                        .may_pass = true};
+        return Obstacle{
+            .code = "not-in-touch",
+            .detail = who + " is unreachable",
+            .remedy =
+                "start it with the new version of gaveld, or remove it with: gavel member rm " +
+                std::to_string(id),
+            .member = id,
+            .may_pass = true};
     }
     if (view.newest_level < statemachine::newest_level) {
-        return Obstacle{
-            .code = "old-program",
-            .detail = who + " knows only format level " + std::to_string(view.newest_level),
-            .remedy = "start it with the new gaveld",
-            .member = id};
+        return Obstacle{.code = "old-program",
+                        .detail = who + " supports only format levels up to " +
+                                  std::to_string(view.newest_level),
+                        .remedy = "restart it with the new version of gaveld",
+                        .member = id};
     }
     if (!view.stands_still) return std::nullopt;
     return Obstacle{.code = "cannot-write",
                     .detail = who + " cannot write to its disk",
-                    .remedy = "make room on its volume",
+                    .remedy = "free up disk space on its volume",
                     .member = id};
 }
 
@@ -41,8 +43,8 @@ std::vector<Obstacle> obstacles_to_rise(const Status& status, std::chrono::milli
     }
     if (status.epochs.size() > 1) {
         obstacles.push_back({.code = "members-change",
-                             .detail = "a change of members does not govern yet",
-                             .remedy = "wait until it does: gavel member ls",
+                             .detail = "a membership change has not taken effect yet",
+                             .remedy = "wait for it, and check progress with: gavel member ls",
                              .may_pass = true});
     }
     return obstacles;

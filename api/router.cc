@@ -400,7 +400,8 @@ std::string allowed(std::string_view path) {
 void refuse_path(const CallPtr& call) {
     const auto methods = allowed(call->request.path());
     if (methods.empty()) {
-        return respond(call, {ProblemCode::not_found, "GET /openapi.json tells what there is"});
+        return respond(call, {ProblemCode::not_found,
+                              "unknown path; GET /openapi.json lists the available routes"});
     }
     if (call->request.method == Method::options) {
         Response response;
@@ -412,7 +413,7 @@ void refuse_path(const CallPtr& call) {
         return call->respond(std::move(response));
     }
     respond(call, {.code = ProblemCode::method_not_allowed,
-                   .detail = "allowed here: " + methods,
+                   .detail = "allowed methods: " + methods,
                    .fields = "Allow: " + methods + "\r\n"});
 }
 
@@ -448,15 +449,15 @@ std::optional<Problem> prepare(Call& call, const Route& route, std::string_view 
     call.parameters = *std::move(parameters);
     const auto* values = call.parameters.find("values");
     if (values != nullptr && *values != "base64")
-        return bad_parameter("values", "is base64 or absent");
+        return bad_parameter("values", "must be base64 or omitted");
     if (!route.takes_body && !call.request.body.empty()) {
-        return Problem{ProblemCode::malformed_body, "this request takes no body"};
+        return Problem{ProblemCode::malformed_body, "this request must not have a body"};
     }
     // Stored, it would come back without its Content-Encoding.
     const auto* codings = call.request.header("content-encoding");
     if (route.takes_body && codings != nullptr && !is_identity(*codings)) {
         return Problem{.code = ProblemCode::unsupported_encoding,
-                       .detail = "a body is taken as it is, without a Content-Encoding",
+                       .detail = "Content-Encoding is not supported; send the body uncompressed",
                        .fields = "Accept-Encoding: identity\r\n"};
     }
     return refuse_conditions(call, route);

@@ -8,6 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "alarms/alarm.h"
+
 namespace gavel::tls {
 class Keyring;
 }
@@ -48,7 +50,7 @@ struct TlsStatus {
     Port peers{};
     std::chrono::seconds watched{};  // How far back it knows of clients.
     std::vector<Ending> certificates{};
-    std::vector<std::string> alarms{};
+    std::vector<Alarm> alarms{};
 };
 
 // A client that speaks plain where TLS is preferred, or one that has shown a certificate.

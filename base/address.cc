@@ -56,26 +56,25 @@ Result<Address, ConfigError> parse_address(std::string_view text, std::uint16_t 
     const auto bad = [&](const std::string& why) {
         return ConfigError{"'" + std::string(text) + "' is not HOST:PORT: " + why};
     };
-    if (text.find("://") != std::string_view::npos)
-        return bad("leave out the scheme, such as http://");
+    if (text.find("://") != std::string_view::npos) return bad("omit the scheme, such as http://");
     const auto colon = text.rfind(':');
-    if (colon == std::string_view::npos) return bad("there is no port");
+    if (colon == std::string_view::npos) return bad("the port is missing");
 
     std::string_view host = text.substr(0, colon);
     if (host.starts_with('[') && host.ends_with(']')) {
         host = host.substr(1, host.size() - 2);
-        if (!ipv6_of(host)) return bad("the brackets hold no IPv6 address");
+        if (!ipv6_of(host)) return bad("the text in brackets is not an IPv6 address");
     } else if (host.find(':') != std::string_view::npos) {
-        return bad("an IPv6 address stands in brackets");
+        return bad("an IPv6 address must be in brackets");
     } else if (host.empty() || host.size() > host_bytes_max || !is_name(host)) {
-        return bad("the host is neither a name nor an address");
+        return bad("the host is not a valid name or IP address");
     }
 
     const std::string_view digits = text.substr(colon + 1);
     std::uint16_t port = 0;
     const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), port);
     if (error != std::errc{} || end != digits.data() + digits.size() || port < port_min) {
-        return bad("the port is a number from " + std::to_string(port_min) + " to 65535");
+        return bad("the port must be a number from " + std::to_string(port_min) + " to 65535");
     }
     return Address{std::string(host), port};
 }

@@ -34,7 +34,7 @@ void refuse_empty_places(const CLI::App& command, const std::string& word) {
     if (lists.empty() || !word.starts_with('[') || !word.ends_with(']')) return;
     for (const char* empty : {"[]", "[,", ",,", ",]"}) {
         if (word.find(empty) == std::string::npos) continue;
-        throw CLI::ValidationError("'" + word + "' has an empty place");
+        throw CLI::ValidationError("'" + word + "' contains an empty list element");
     }
 }
 
@@ -49,7 +49,8 @@ void parse_command_line(CLI::App& app, std::span<const std::string> words) {
         split.push_back(*at);
         if (std::exchange(is_value, false)) continue;
         // CLI11 would take it for the end of the command, and drop it without a word.
-        if (*at == "++") throw CLI::ValidationError("'++' is taken as an argument only behind --");
+        if (*at == "++")
+            throw CLI::ValidationError("'++' is accepted as an argument only after --");
         refuse_empty_places(*commands.back(), *at);
         const auto found = commands.back()->get_subcommands(
             [&](const CLI::App* command) { return command->check_name(*at); });
@@ -62,7 +63,7 @@ void parse_command_line(CLI::App& app, std::span<const std::string> words) {
             split.emplace_back();
         } else if (is_option(commands, flag) && (*at == flag + "=" || *at == flag + "={}")) {
             // CLI11 would switch it on, so that --force=$UNSET forced.
-            throw CLI::ValidationError(flag + ": true or false is missing behind =");
+            throw CLI::ValidationError(flag + ": expected true or false after =");
         }
     }
     for (; at != words.end(); ++at) {

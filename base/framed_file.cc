@@ -38,6 +38,17 @@ std::string framed(std::string_view payload) {
     return bytes.append(payload);
 }
 
+// Returns the name of the compression format that begins with these bytes, or an empty string.
+std::string_view compression_of(std::string_view start) {
+    if (start.starts_with("\x1f\x8b")) return "gzip";
+    if (start.starts_with("\x28\xb5\x2f\xfd")) return "zstd";
+    if (start.starts_with("\xfd\x37zXZ")) return "xz";
+    if (start.starts_with("BZh")) return "bzip2";
+    if (start.starts_with("\x04\x22\x4d\x18")) return "lz4";
+    if (start.starts_with("PK\x03\x04")) return "zip";
+    return {};
+}
+
 }  // namespace
 
 void append_u32(std::string& onto, std::uint32_t number) { append(onto, number); }
@@ -75,13 +86,15 @@ bool FrameReader::take_frame(std::string_view payload, const OnFrame& on_frame) 
         ++frames_;
         digest_ = hash64(payload, digest_);
         if (on_frame(kind, content)) return true;
-        return fail("what it holds is not understood; a newer gavel may have made it");
+        return fail(
+            "the file has content that this version cannot read; a newer version may have written "
+            "it");
     }
     std::uint64_t frames = 0;
     std::uint64_t digest = 0;
     const bool good = take(content, frames) && take(content, digest) && content.empty();
     if (!good || frames != frames_ || digest != digest_) {
-        return fail("it is damaged: its digest is not that of what it holds");
+        return fail("the file is corrupt: its digest does not match its content");
     }
     complete_ = true;
     return true;
@@ -93,13 +106,18 @@ bool FrameReader::feed(std::string_view piece, const OnFrame& on_frame) {
     std::string_view rest = buffer_;
     if (!begun_) {
         const auto seen = rest.substr(0, first_line.size());
-        if (seen != first_line.substr(0, seen.size())) return fail("it is not a backup of Gavel's");
+        if (seen != first_line.substr(0, seen.size())) {
+            const auto format = compression_of(seen);
+            if (format.empty()) return fail("the file is not a Gavel backup");
+            return fail("the file is compressed with " + std::string(format) +
+                        "; decompress it first");
+        }
         if (seen.size() < first_line.size()) return true;
         begun_ = true;
         rest.remove_prefix(first_line.size());
     }
     while (!rest.empty()) {
-        if (complete_) return fail("it is damaged: something follows its end");
+        if (complete_) return fail("the file is corrupt: it has data after its end marker");
         std::string_view after = rest;
         std::uint32_t length = 0;
         std::uint32_t sum = 0;
@@ -107,11 +125,12 @@ bool FrameReader::feed(std::string_view piece, const OnFrame& on_frame) {
         take(after, length);
         take(after, sum);
         if (length == 0 || length > Frame::bytes_max) {
-            return fail("it is damaged: a frame of " + std::to_string(length) + " bytes");
+            return fail("the file is corrupt: invalid frame length of " + std::to_string(length) +
+                        " bytes");
         }
         if (after.size() < length) break;
         const auto payload = after.substr(0, length);
-        if (crc32c(payload) != sum) return fail("it is damaged: a frame's sum is wrong");
+        if (crc32c(payload) != sum) return fail("the file is corrupt: frame checksum mismatch");
         if (!take_frame(payload, on_frame)) return false;
         rest = after.substr(length);
     }

@@ -75,8 +75,12 @@ void ManualPage::item(std::string_view term, std::string_view text) {
 
 void ManualPage::lines(std::string_view text) {
     begin_paragraph();
-    text_ +=
-        ".nf\n.RS 4\n" + escape(text, true) + (text.ends_with('\n') ? "" : "\n") + ".RE\n.fi\n";
+    // An empty line is written as a zero-width character, because roff tools warn of empty input
+    // lines.
+    std::string escaped = escape(text, true);
+    for (auto at = escaped.find("\n\n"); at != std::string::npos; at = escaped.find("\n\n", at))
+        escaped.insert(at + 1, "\\&");
+    text_ += ".nf\n.RS 4\n" + escaped + (text.ends_with('\n') ? "" : "\n") + ".RE\n.fi\n";
 }
 
 // A heading begins one by itself.

@@ -18,10 +18,11 @@ Result<nlohmann::json, Failure> call_json(Client& client, const Call& call) {
     if (!answer) return answer.error();
     auto document = parse_json(answer->body);
     if (document.is_discarded()) {
-        return Failure{.status = answer->status,
-                       .code = "bad-answer",
-                       .detail = "the answer is not JSON; is a Gavel server at the endpoint?",
-                       .request_id = std::string(answer->header("x-request-id"))};
+        return Failure{
+            .status = answer->status,
+            .code = "bad-answer",
+            .detail = "the response is not JSON; check that the endpoint is a Gavel server",
+            .request_id = std::string(answer->header("x-request-id"))};
     }
     return Result<nlohmann::json, Failure>(boost::system::in_place_value, std::move(document));
 }
@@ -29,7 +30,7 @@ Result<nlohmann::json, Failure> call_json(Client& client, const Call& call) {
 std::optional<Failure> check_utf8(const nlohmann::json& body) {
     const auto check = [](const std::string& text) -> std::optional<Failure> {
         if (valid_utf8(text)) return std::nullopt;
-        return Failure{.code = "bad-text", .detail = "'" + text + "' is not UTF-8"};
+        return Failure{.code = "bad-text", .detail = "'" + text + "' is not valid UTF-8"};
     };
     if (body.is_string()) return check(body.get<std::string>());
     if (!body.is_structured()) return std::nullopt;

@@ -1,4 +1,6 @@
 #include "cli/app.h"
+#include "cli/help.h"
+#include "cli/hints.h"
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -36,26 +38,39 @@ struct GlobalOptions {
 
 void build(CLI::App& app, GlobalOptions& options, Action& action) {
     app.name("gavel");
-    app.description("Locks and configuration, kept by a cluster of gaveld.");
+    app.set_help_flag("-h,--help", "Show this help");
+    app.description("Command-line client for Gavel, a lock and configuration service");
     app.fallthrough();
     app.require_subcommand(1);
     app.add_option("--endpoint", options.target.endpoints,
-                   "Where a member listens, repeatable (GAVEL_ENDPOINTS, else this machine's)")
+                   "URL of a member; repeatable (default: $GAVEL_ENDPOINTS, or the local member)")
+        ->type_name("URL")
         ->allow_extra_args(false);
+    const auto add_endpoints = [&options](const std::string& list) {
+        const auto entries = split_endpoints(list);
+        // An unset shell variable must not select the default cluster.
+        if (entries.empty()) throw CLI::ValidationError("--endpoints", "must not be empty");
+        auto& endpoints = options.target.endpoints;
+        endpoints.insert(endpoints.end(), entries.begin(), entries.end());
+    };
+    app.add_option_function<std::string>("--endpoints", add_endpoints,
+                                         "Comma-separated URLs of members")
+        ->type_name("URLS");
     add_name(app, "--cluster", options.target.cluster,
-             "A cluster of ~/.config/gavel/config.toml (GAVEL_CLUSTER)")
+             "Named cluster from ~/.config/gavel/config.toml (default: $GAVEL_CLUSTER)")
         ->type_name("CLUSTER");
     add_name(app, "--ca", options.target.tls.authorities,
-             "The CAs that https:// members are checked by (GAVEL_CA, else the system's)")
+             "CA certificates for verifying members (default: $GAVEL_CA, or the system's CAs)")
         ->type_name("FILE");
     add_name(app, "--cert", options.target.tls.certificate,
-             "The certificate to show them (GAVEL_CERT)")
+             "Client certificate for mutual TLS (default: $GAVEL_CERT)")
         ->type_name("FILE");
     add_name(app, "--cert-key", options.target.tls.key,
-             "Its key (GAVEL_CERT_KEY, else NAME.key beside NAME.crt, else in the same file)")
+             "Private key of the client certificate (default: $GAVEL_CERT_KEY, NAME.key next to "
+             "NAME.crt, or the certificate file)")
         ->type_name("FILE");
     add_name(app, "--token-file", options.target.tls.token,
-             "The access token to show (GAVEL_TOKEN_FILE)")
+             "File that contains the access token (default: $GAVEL_TOKEN_FILE)")
         ->type_name("FILE");
     add_choice(
         app, "-o,--output", {"table", "json", "jsonl", "value"},
@@ -63,19 +78,20 @@ void build(CLI::App& app, GlobalOptions& options, Action& action) {
             constexpr std::array formats{Format::table, Format::json, Format::jsonl, Format::value};
             options.format = formats.at(chosen);
         },
-        "How data is printed (table)");
+        "Output format (default: table)");
     add_choice(
         app, "--color", {"auto", "always", "never"},
         [&options](std::size_t chosen) {
             constexpr std::array colors{Color::automatic, Color::always, Color::never};
             options.color = colors.at(chosen);
         },
-        "Whether there are colours; auto: on a terminal, unless NO_COLOR is set or TERM is dumb "
-        "(auto)");
+        "When to use colour; auto uses it on a terminal unless NO_COLOR is set or TERM is dumb "
+        "(default: auto)");
     add_choice(
         app, "--exit-codes", {"plain", "distinct"},
         [&options](std::size_t chosen) { options.has_distinct_exit_codes = chosen == 1; },
-        "distinct: 115 to 121 tell errors apart that are all 125 (GAVEL_EXIT_CODES, else plain)");
+        "With distinct, errors exit with 115 to 121 by kind instead of 125 (default: "
+        "$GAVEL_EXIT_CODES, or plain)");
     add_lock_command(app, action);
     add_locks_commands(app, action);
     add_session_commands(app, action);
@@ -109,7 +125,7 @@ void build(CLI::App& app, GlobalOptions& options, Action& action) {
         for (auto* nested : command->get_subcommands({})) nested->fallthrough();
     }
     // Only now, or every command would inherit it.
-    app.footer("gavel help COMMAND tells more. gavel playground starts a cluster to try it on.");
+    app.footer("Run 'gavel help COMMAND' for the options and examples of a command.");
 }
 
 // What is no command of a person's: the shells' and the build's own calls.
@@ -152,10 +168,36 @@ int usage_error(const Surroundings& surroundings, const std::string& complaint) 
     return exit_usage;
 }
 
+// The command that the parser has reached; the root if there is none.
+CommandNode parsed_command(const CLI::App& app) {
+    CommandNode node = describe_commands(app);
+    for (auto parsed = app.get_subcommands(); !parsed.empty();
+         parsed = parsed.front()->get_subcommands()) {
+        CommandNode nested = *node.find(parsed.front()->get_name());
+        node = std::move(nested);
+    }
+    return node;
+}
+
+// CLI11's own message lists the arguments in reverse order.
+std::string describe_unexpected(const CLI::App& app) {
+    const std::string path = parsed_command(app).path;
+    auto words = app.remaining(true);
+    std::erase(words, "--");
+    std::string text = words.size() == 1 ? "unexpected argument:" : "unexpected arguments:";
+    std::string hint;
+    for (const auto& word : words) {
+        text += ' ' + word;
+        if (hint.empty()) hint = hint_for_option(path, word);
+    }
+    if (hint.empty()) hint = "see gavel " + (path.empty() ? "" : path + ' ') + "--help";
+    return text + "; " + hint;
+}
+
 // Help that nobody asked for is a usage error.
-int print_help(const CLI::App& app, bool is_unasked, const Surroundings& surroundings) {
+int print_help(const std::string& help, bool is_unasked, const Surroundings& surroundings) {
     std::ostream& stream = is_unasked ? surroundings.err : surroundings.out;
-    stream << wrapped(app.help(), surroundings.columns) << std::flush;
+    stream << wrapped(help, surroundings.columns) << std::flush;
     if (is_unasked) return exit_usage;
     if (stream) return exit_success;
     surroundings.err << "gavel: cannot write to standard output" << std::endl;
@@ -196,21 +238,29 @@ int run_gavel(const std::vector<std::string>& arguments, const Surroundings& sur
     const auto words = read_command_words(app, arguments);
     if (!words) return usage_error(surroundings, words.error().text);
     const CommandWords& split = *words;
+    if (split.asks_for_restore)
+        return print_help(std::string(restore_instructions) + '\n', split.is_incomplete,
+                          surroundings);
     try {
         parse_command_line(app, split.own);
     } catch (const CLI::CallForHelp&) {
-        return print_help(app, split.is_incomplete, surroundings);
+        return print_help(help_text(parsed_command(app)), split.is_incomplete, surroundings);
     } catch (const CLI::ParseError& error) {
+        const bool has_extras = dynamic_cast<const CLI::ExtrasError*>(&error) != nullptr;
+        const std::string message = has_extras ? describe_unexpected(app) : error.what();
         // It would print a key.
-        return usage_error(surroundings, tls::holds_pem(error.what())
-                                             ? "an argument holds PEM: give the name of a file"
-                                             : error.what());
+        return usage_error(surroundings,
+                           tls::holds_pem(message)
+                               ? "an argument contains PEM data; pass the name of the file instead"
+                               : message);
     }
-    if (split.empty_command) return usage_error(surroundings, "a command is needed at the end");
+    if (split.empty_command)
+        return usage_error(surroundings,
+                           "missing the command to run at the end of the command line");
     const std::string& codes = surroundings.exit_codes;
     if (!options.has_distinct_exit_codes && !codes.empty() && codes != "plain" &&
         codes != "distinct")
-        return usage_error(surroundings, "GAVEL_EXIT_CODES is plain or distinct");
+        return usage_error(surroundings, "GAVEL_EXIT_CODES must be 'plain' or 'distinct'");
 
     const auto destination =
         asks_a_member(app)
@@ -245,7 +295,7 @@ int run_gavel(const std::vector<std::string>& arguments, const Surroundings& sur
     if (credentials && credentials->was_told_a_part && code < exit_error &&
         !app.got_subcommand("lock") && !app.got_subcommand("diff") &&
         !app.got_subcommand("watch")) {
-        context.say("this shows only what you may read");
+        context.say("the output omits entries that you do not have permission to read");
     }
     // Output that never arrived (a full disk) is not a success.
     context.out.flush();

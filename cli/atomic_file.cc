@@ -27,7 +27,7 @@ Result<fs::path, Complaint> find_place(const fs::path& name) {
     std::error_code error;
     const auto there = fs::status(name, error);
     if (fs::exists(there)) {
-        if (!fs::is_regular_file(there)) return cannot_write(name, "it is no regular file");
+        if (!fs::is_regular_file(there)) return cannot_write(name, "not a regular file");
         const auto place = fs::canonical(name, error);
         if (error) return cannot_write(name, error.message());
         return Result<fs::path, Complaint>(in_place_value, place);
@@ -90,13 +90,13 @@ std::optional<Complaint> AtomicFile::clear() {
 std::optional<Complaint> AtomicFile::finish() {
     if (::fsync(descriptor_) != 0) return cannot("write");
     if (::close(std::exchange(descriptor_, -1)) != 0) return cannot("write");
-    if (::rename(temporary_.c_str(), name_.c_str()) != 0) return cannot("make");
+    if (::rename(temporary_.c_str(), name_.c_str()) != 0) return cannot("create");
     temporary_.clear();
     const fs::path folder = name_.has_parent_path() ? name_.parent_path() : fs::path(".");
     const int descriptor = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (descriptor < 0) return cannot("make sure of");
+    if (descriptor < 0) return cannot("sync the directory of");
     const bool synced = ::fsync(descriptor) == 0;
-    const auto complaint = synced ? std::nullopt : std::optional(cannot("make sure of"));
+    const auto complaint = synced ? std::nullopt : std::optional(cannot("sync the directory of"));
     ::close(descriptor);
     return complaint;
 }

@@ -15,8 +15,8 @@ namespace {
 
 // It becomes a field of a request's header.
 std::string check_note(const std::string& text) {
-    if (!valid_utf8(text)) return "it is not UTF-8";
-    return text == printable(text) ? std::string() : "it has a control character";
+    if (!valid_utf8(text)) return "must be valid UTF-8";
+    return text == printable(text) ? std::string() : "must not contain control characters";
 }
 
 }  // namespace
@@ -41,9 +41,9 @@ std::string author_of_this_process() {
 }
 
 void add_note_options(CLI::App& app, Note& note) {
-    app.add_option("--reason", note.reason, "Why, for those who read the history")
-        ->check(check_note);
-    app.add_option("--author", note.author, "Who; default: GAVEL_AUTHOR, or USER@HOST")
+    app.add_option("--reason", note.reason, "Reason to record in the history")->check(check_note);
+    app.add_option("--author", note.author,
+                   "Author to record in the history (default: GAVEL_AUTHOR, or USER@HOST)")
         ->check(check_note);
 }
 

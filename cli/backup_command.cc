@@ -15,6 +15,7 @@
 #include "cli/client.h"
 #include "cli/commands.h"
 #include "cli/exit_code.h"
+#include "cli/help.h"
 #include "cli/options.h"
 #include "cli/render.h"
 #include "cli/signals.h"
@@ -49,7 +50,8 @@ public:
     int run() {
         if (to_output()) {
             if (context_.out_is_terminal) {
-                context_.say("a backup is nothing for a terminal; name a file, or send it on");
+                context_.say(
+                    "cannot write a backup to a terminal; name a file or redirect standard output");
                 return exit_usage;
             }
         } else {
@@ -67,7 +69,7 @@ public:
             }
             if (complaint_) return complain(*complaint_);
             if (answer && frames_.complete()) return finish();
-            const std::string why = answer ? "the backup is not complete: its end is missing"
+            const std::string why = answer ? "the backup is incomplete: the download ended early"
                                            : describe(answer.error());
             const bool again = !answer && !answer.error().retryable ? false : may_begin_anew();
             const int distinct = answer ? exit_unavailable : distinct_exit_code(answer.error());
@@ -76,7 +78,7 @@ public:
             if (told.empty() || answer || answer.error().status != 0) told = why;
             if (!answer && answer.error().code == "overloaded") busy_at = tries;
             if (tries < context_.endpoints.size()) {
-                context_.say(why + "; beginning anew at the next endpoint");
+                context_.say(why + "; retrying at the next endpoint");
             } else {
                 const bool is_busy = busy_at && tries < *busy_at + context_.endpoints.size();
                 if (!is_busy || std::chrono::steady_clock::now() >= patient_until)
@@ -108,7 +110,7 @@ private:
         const bool good = frames_.feed(
             piece, [this](char kind, std::string_view content) { return note(kind, content); });
         if (!good) {
-            complaint_ = Complaint{"the backup cannot be used: " + frames_.complaint()};
+            complaint_ = Complaint{"the backup is invalid: " + frames_.complaint()};
             return false;
         }
         bytes_ += piece.size();
@@ -217,18 +219,22 @@ int take_backup(const Context& context, const BackupOptions& options) {
 
 void add_backup_command(CLI::App& app, Action& action) {
     auto options = std::make_shared<BackupOptions>();
-    auto* command = app.add_subcommand("backup", "Copy the whole state into a file");
+    auto* command = app.add_subcommand("backup", "Save a backup of the cluster's state to a file");
+    command->footer(std::string(restore_instructions));
     command
         ->add_option("FILE", options->file,
-                     "Where to; '-' is standard output; with --keep a folder")
+                     "Output file, '-' for standard output, or a directory with --keep")
         ->required();
-    auto* keep = add_number(*command, "--keep", options->keep,
-                            "Name the backup by its time, and keep only so many in the folder", 1);
-    add_duration(*command, "--every", options->every, "Stay, and take one so often",
+    auto* keep = add_number(
+        *command, "--keep", options->keep,
+        "Write a timestamped file into the directory and keep only this many backups", 1);
+    add_duration(*command, "--every", options->every,
+                 "Keep running and take a backup at this interval; requires --keep",
                  std::chrono::seconds(1))
         ->needs(keep);
-    command->add_flag("--stale", options->stale,
-                      "What one member has on its disk, though there is no leader");
+    command->add_flag(
+        "--stale", options->stale,
+        "Back up one member's local state, which works without a leader but may be out of date");
     command->callback([&action, options] {
         action = [options](Context& context) { return take_backup(context, *options); };
     });

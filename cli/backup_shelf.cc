@@ -44,7 +44,8 @@ Result<std::vector<sys_seconds>, Complaint> BackupShelf::times() const {
         if (time && is_regular_file(at->symlink_status(gone))) found.push_back(*time);
     }
     if (error)
-        return Complaint{"--keep needs a folder: " + folder_.string() + ": " + error.message()};
+        return Complaint{"--keep requires a directory: " + folder_.string() + ": " +
+                         error.message()};
     std::ranges::sort(found, std::greater());
     return found;
 }

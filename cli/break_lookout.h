@@ -10,6 +10,8 @@ namespace gavel::cli {
 
 // Finds out whether somebody has broken a lock that a session was granted. That the session holds
 // it no more does not tell: it may have released it, or lapsed.
+// A forced release can go unreported if the history drops it, or if the command acquires the lock
+// again, before the next check.
 class BreakLookout {
 public:
     BreakLookout(std::string lock, std::string session, std::uint64_t token);

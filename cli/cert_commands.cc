@@ -37,7 +37,7 @@ struct CertOptions {
 
 // add_number() refuses what is no number.
 std::string check_cert_days(const std::string& typed) {
-    return std::strtoull(typed.c_str(), nullptr, 10) > cert_days_max ? "is at most 36500" : "";
+    return std::strtoull(typed.c_str(), nullptr, 10) > cert_days_max ? "must be at most 36500" : "";
 }
 
 tls::Validity validity_from(tls::Date now, const CertOptions& options) {
@@ -84,9 +84,10 @@ int print_made(const Context& context, const std::vector<MadeCert>& made, tls::D
         items.push_back(describe_certificate(each.certificate, now));
         items.back().update({{"file", each.file}, {"key_file", each.key_file}});
     }
-    print_list(context, items,
-               {column("CERTIFICATE", "file"), column("KEY", "key_file"), column("ENDS", "ends")},
-               "file");
+    print_list(
+        context, items,
+        {column("CERTIFICATE", "file"), column("KEY", "key_file"), column("EXPIRES", "ends")},
+        "file");
     return exit_success;
 }
 
@@ -100,12 +101,13 @@ Result<tls::Subject, Complaint> read_subject(CertRole role, const CertOptions& o
     const std::string& name = options.name;
     if (name.empty() || name.size() > cert_name_bytes_max ||
         name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") != std::string::npos) {
-        return Complaint{"NAME: '" + name + "' is not 1 to 63 of a-z, 0-9 and '-'"};
+        return Complaint{"NAME: '" + name + "' must be 1 to 63 characters from a-z, 0-9 and '-'"};
     }
     if (role == CertRole::member && options.hosts.empty() && !options.renew) {
-        return Complaint{"--host is required: the names and addresses that reach the member"};
+        return Complaint{"--host is required: give the DNS names and IP addresses of the member"};
     }
-    if (options.hosts.size() > cert_hosts_max) return Complaint{"--host: at most 100 are allowed"};
+    if (options.hosts.size() > cert_hosts_max)
+        return Complaint{"--host: at most 100 hosts are allowed"};
     tls::Subject subject{.name = name};
     for (const std::string& typed : options.hosts) {
         const auto host = tls::read_host(typed);
@@ -127,7 +129,8 @@ int run_cert_signing(const Context& context, CertRole role, const CertOptions& o
         make_certificate(options.folder, {role, *subject, wanted, options.renew}, now);
     if (!made) return context.fail(made.error().text);
     if (const tls::Date ends = made->certificate.validity().ends; ends < wanted.ends) {
-        context.say("the certificate ends early, with its CA, at " + write_rfc3339(ends));
+        context.say("the certificate expires earlier than requested, together with its CA, at " +
+                    write_rfc3339(ends));
     }
     return print_made(context, {*made}, now);
 }
@@ -149,7 +152,7 @@ int run_cert_show(const Context& context, const std::string& file) {
                {{"NAME", cert_name_cell},
                 {"OTHER NAMES", other_names_cell},
                 {"CA", is_ca},
-                column("ENDS", "ends"),
+                column("EXPIRES", "ends"),
                 column("STATE", "state", tone),
                 {"ISSUER", issuer}},
                "sha256");
@@ -159,19 +162,23 @@ int run_cert_show(const Context& context, const std::string& file) {
 std::shared_ptr<CertOptions> add_cert_options(CLI::App& command, std::uint64_t days) {
     auto options = std::make_shared<CertOptions>();
     options->usual_days = days;
-    add_name(command, "--dir", options->folder, "The folder of the CAs and certificates (certs)")
+    add_name(command, "--dir", options->folder,
+             "Directory for the CAs and certificates (default: certs)")
         ->type_name("DIR");
     add_number(command, "--days", options->days,
-               "How long it is valid, up to 36500 (" + std::to_string(days) + ")", 1)
+               "Validity in days, at most 36500 (default: " + std::to_string(days) + ")", 1)
         ->check(CLI::Validator(check_cert_days, ""));
     return options;
 }
 
 std::shared_ptr<CertOptions> add_cert_signing(CLI::App& command, Action& action, CertRole role) {
     auto options = add_cert_options(command, 365);
-    command.add_option("NAME", options->name, "Whose it is: 1 to 63 of a-z, 0-9 and '-'")
+    command
+        .add_option("NAME", options->name,
+                    "Name in the certificate: 1 to 63 characters from a-z, 0-9 and '-'")
         ->required();
-    command.add_flag("--renew", options->renew, "Replace the certificate, and keep its key");
+    command.add_flag("--renew", options->renew,
+                     "Replace the existing certificate and keep its private key");
     command.callback([&action, options, role] {
         action = [options, role](Context& context) {
             return run_cert_signing(context, role, *options);
@@ -183,28 +190,30 @@ std::shared_ptr<CertOptions> add_cert_signing(CLI::App& command, Action& action,
 }  // namespace
 
 void add_cert_commands(CLI::App& app, Action& action) {
-    auto* group = app.add_subcommand("cert", "Make and show TLS certificates");
+    auto* group = app.add_subcommand("cert", "Create and inspect TLS certificates");
     group->require_subcommand(1);
 
-    auto* ca = group->add_subcommand("ca", "Make one CA for members and one for clients");
+    auto* ca = group->add_subcommand("ca", "Create one CA for members and one for clients");
     ca->callback([&action, options = add_cert_options(*ca, 3650)] {
         action = [options](Context& context) { return run_cert_ca(context, *options); };
     });
 
-    auto* member = group->add_subcommand("member", "Make a member's key and certificate");
+    auto* member =
+        group->add_subcommand("member", "Create a private key and certificate for a member");
     member
         ->add_option("--host", add_cert_signing(*member, action, CertRole::member)->hosts,
-                     "A DNS name or IP address of the member; repeatable, or with commas between")
+                     "DNS name or IP address of the member; repeatable or comma-separated")
         ->type_name("HOST")
         ->delimiter(',')
         ->allow_extra_args(false);
 
-    auto* client = group->add_subcommand("client", "Make a client's key and certificate");
+    auto* client =
+        group->add_subcommand("client", "Create a private key and certificate for a client");
     add_cert_signing(*client, action, CertRole::client);
 
     auto file = std::make_shared<std::string>();
-    auto* show = group->add_subcommand("show", "Show the names and dates of certificates");
-    show->add_option("FILE", *file, "A PEM file; '-' is standard input")->required();
+    auto* show = group->add_subcommand("show", "Show the names and expiry dates of certificates");
+    show->add_option("FILE", *file, "PEM file, or '-' for standard input")->required();
     show->callback([&action, file] {
         action = [file](Context& context) { return run_cert_show(context, *file); };
     });

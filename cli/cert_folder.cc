@@ -63,7 +63,7 @@ bool is_taken(const std::string& file) {
 
 std::optional<Complaint> make_private_folder(const std::filesystem::path& folder) {
     if (::mkdir(folder.c_str(), S_IRWXU) == 0 || errno == EEXIST) return std::nullopt;
-    return Complaint{"cannot make " + folder.string() + ": " + std::strerror(errno)};
+    return Complaint{"cannot create " + folder.string() + ": " + std::strerror(errno)};
 }
 
 // All are written before the first gets its name, so that a full disk leaves none.
@@ -83,8 +83,9 @@ std::optional<Complaint> write_together(const std::vector<FileToWrite>& files) {
 
 Result<tls::Authority, Complaint> load_authority(const PairOfFiles& files, tls::Date now) {
     if (::access(files.certificate.c_str(), F_OK) != 0 && errno == ENOENT) {
-        return Complaint{"there is no " + files.certificate +
-                         ": gavel cert ca makes CAs in a new folder, and --dir names the folder"};
+        return Complaint{
+            "cannot find " + files.certificate +
+            "; create the CAs with gavel cert ca, or use --dir to select their directory"};
     }
     const auto certificates = read_certificates(files.certificate);
     if (!certificates) return certificates.error();
@@ -92,30 +93,33 @@ Result<tls::Authority, Complaint> load_authority(const PairOfFiles& files, tls::
     if (!key) return key.error();
     const tls::Certificate& certificate = certificates->front();
     if (certificates->size() > 1) {
-        return Complaint{files.certificate +
-                         " holds several certificates: leave only the CA's own"};
+        return Complaint{
+            files.certificate +
+            " contains several certificates; keep only the CA's own certificate in it"};
     }
-    if (!certificate.is_authority()) return Complaint{files.certificate + " is not that of a CA"};
+    if (!certificate.is_authority())
+        return Complaint{files.certificate + " is not a CA certificate"};
     if (!certificate.belongs_to(*key)) {
-        return Complaint{files.key + " is not the key of " + files.certificate};
+        return Complaint{files.key + " does not match the certificate " + files.certificate};
     }
     const auto [begins, ends] = certificate.validity();
     if (now < begins || now > ends) {
         return Complaint{files.certificate + " is valid from " + write_rfc3339(begins) + " to " +
-                         write_rfc3339(ends) + ", and this machine's clock says " +
-                         write_rfc3339(now)};
+                         write_rfc3339(ends) + ", but the local time is " + write_rfc3339(now)};
     }
     return tls::Authority{certificate, *key};
 }
 
 Result<std::vector<std::string>, Complaint> hosts_of(const std::string& file) {
-    const auto refusal = [](const std::string& why) { return Complaint{why + "; give --host"}; };
+    const auto refusal = [](const std::string& why) {
+        return Complaint{why + "; specify the hosts with --host"};
+    };
     const auto certificates = read_certificates(file);
     if (!certificates) return refusal(certificates.error().text);
     tls::Names names = certificates->front().names();
     std::vector<std::string> hosts = std::move(names.dns);
     hosts.insert(hosts.end(), names.ips.begin(), names.ips.end());
-    if (hosts.empty()) return refusal(file + " names no host");
+    if (hosts.empty()) return refusal(file + " contains no host names or IP addresses");
     for (std::string& host : hosts) {
         const auto read = tls::read_host(host);
         if (!read) return refusal(file + ": " + read.error().what);
@@ -131,23 +135,26 @@ std::optional<Complaint> check_replaceable(const PairOfFiles& files, const tls::
     };
     const auto blocks = read_pem_blocks(files.certificate);
     if (!blocks) return refusal(blocks.error().text);
-    if (blocks->size() > 1) return refusal(files.certificate + " holds more than a certificate");
+    if (blocks->size() > 1)
+        return refusal(files.certificate + " contains more than a single certificate");
     const auto old = read_certificates(files.certificate);
     if (!old) return refusal(old.error().text);
-    if (old->front().is_authority()) return refusal(files.certificate + " is that of a CA");
+    if (old->front().is_authority()) return refusal(files.certificate + " is a CA certificate");
     if (old->front().belongs_to(key)) return std::nullopt;
-    return refusal(files.certificate + " is of another key than " + files.key);
+    return refusal(files.certificate + " does not match the key " + files.key);
 }
 
 Result<tls::Key, Complaint> key_for(const PairOfFiles& files, bool renew) {
     const bool has_key = is_taken(files.key);
     if (renew && has_key) return read_private_key(files.key);
-    if (has_key) return Complaint{files.key + " exists: --renew makes a new certificate for it"};
+    if (has_key)
+        return Complaint{files.key +
+                         " already exists; use --renew to issue a new certificate for this key"};
     if (is_taken(files.certificate)) {
-        return Complaint{files.certificate + " exists without its key: put " + files.key +
-                         " back and use --renew, or remove it and begin anew"};
+        return Complaint{files.certificate + " exists but its key is missing; restore " +
+                         files.key + " and use --renew, or remove the certificate and try again"};
     }
-    if (renew) return Complaint{"there is no " + files.key + ": leave out --renew"};
+    if (renew) return Complaint{"cannot find " + files.key + "; omit --renew to create a new key"};
     return tls::Key::generate();
 }
 
@@ -164,7 +171,8 @@ Result<std::vector<MadeCert>, Complaint> make_authorities(const std::filesystem:
     for (const CertRole role : {CertRole::member, CertRole::client}) {
         const PairOfFiles files = files_of_authority(folder, role);
         for (const std::string& file : {files.key, files.certificate}) {
-            if (is_taken(file)) return Complaint{file + " exists: new CAs need another --dir"};
+            if (is_taken(file))
+                return Complaint{file + " already exists; use a different --dir for new CAs"};
         }
         const auto authority = tls::Authority::found("Gavel " + word_for(role) + mark, validity);
         texts.push_back({files.key, authority.key.pem()});
@@ -197,7 +205,7 @@ Result<MadeCert, Complaint> make_certificate(const std::filesystem::path& folder
     const auto certificate = authority->sign(order.subject, *key, order.validity);
     if (!certificate) {
         return Complaint{ca_files.certificate +
-                         " cannot vouch for it: " + certificate.error().what};
+                         " cannot issue this certificate: " + certificate.error().what};
     }
 
     std::vector<FileToWrite> texts;

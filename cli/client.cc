@@ -82,7 +82,8 @@ Result<HttpResponse, Failure> send_with_key(WriteSequence& sequence, const Call&
         Failure failure = answer.error();
         if (!sequence.proves_not_executed(failure)) {
             failure.code = "outcome-unknown";
-            failure.detail = "the write may have been done; the cluster no longer remembers it";
+            failure.detail =
+                "the write may have been applied; the cluster no longer has its result";
             failure.may_be_done = failure.was_in_doubt = failure.leaves_doubt = true;
             return failure;
         }
@@ -110,10 +111,9 @@ Result<HttpResponse, HttpFailure> send_with_token(const Endpoint& endpoint, Http
 
 void name_the_stranger(Failure& failure, const std::string& url) {
     if (failure.mismatch != Failure::Mismatch::none) return;
-    failure.detail =
-        url + ": " +
-        (failure.detail.empty() ? "a web server answers there, but no member of a Gavel cluster"
-                                : failure.detail);
+    failure.detail = url + ": " +
+                     (failure.detail.empty() ? "the server at this address is not a Gavel member"
+                                             : failure.detail);
 }
 
 // A member's word says more than another server's, that more than silence, and that more than a
@@ -190,8 +190,8 @@ Result<HttpResponse, Failure> Client::call_verbatim(const Call& call) {
         constexpr std::string_view denial = "; nothing was done";
         if (const auto at = failure.detail.find(denial); at != std::string::npos)
             failure.detail.erase(at, denial.size());
-        failure.detail = "the write may have been done" +
-                         (failure.detail.empty() ? "" : "; its last attempt: " + failure.detail);
+        failure.detail = "the write may have been applied" +
+                         (failure.detail.empty() ? "" : "; last attempt: " + failure.detail);
     }
     return failure;
 }
@@ -232,7 +232,7 @@ Result<HttpResponse, Failure> Client::repeat(const Call& call, bool& may_be_done
             excuses.say_that_nobody_leads();
         if (next >= deadline || is_in_vain) {
             Failure failure = excuses.best();
-            if (is_in_vain) failure.detail += "; gavel doctor tells who is missing";
+            if (is_in_vain) failure.detail += "; run gavel doctor to see which members are down";
             failure.out_of_patience = true;
             return failure;
         }

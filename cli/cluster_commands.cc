@@ -53,13 +53,18 @@ int status(const Context& context) {
         found.back()["endpoint"] = endpoint.url();
     }
     if (found.empty()) return exit_error;
-    std::vector<Column> columns{
-        column("ENDPOINT", "endpoint"), column("MEMBER", "member_id"),
-        column("NAME", "name"),         column("ROLE", "role", tone_of_role),
-        column("LEADER", "leader_id"),  column("APPLIED", "applied"),
-        column("CHOSEN", "chosen"),     column("EPOCH", "epoch"),
-        column("VERSION", "version"),   {"LEVEL", level_in},
-        {"KNOWS", levels_known},        column("COMPARED", "compared")};
+    std::vector<Column> columns{column("ENDPOINT", "endpoint"),
+                                column("MEMBER", "member_id"),
+                                column("NAME", "name"),
+                                column("ROLE", "role", tone_of_role),
+                                column("LEADER", "leader_id"),
+                                column("APPLIED", "applied"),
+                                column("CHOSEN", "chosen"),
+                                column("EPOCH", "epoch"),
+                                column("VERSION", "version"),
+                                {"LEVEL", level_in},
+                                {"SUPPORTED LEVELS", levels_known},
+                                column("VERIFIED SLOT", "compared")};
     if (std::ranges::any_of(found, [](const auto& one) { return one.contains("access"); })) {
         columns.push_back({"ACCESS", access_in});
     }
@@ -81,9 +86,18 @@ int version(const Context& context) {
 }  // namespace
 
 void add_cluster_commands(CLI::App& app, Action& action) {
-    app.add_subcommand("status", "Show what each endpoint's member says of itself")
+    app.add_subcommand("status", "Show the status of the member at each endpoint")
+        ->footer(
+            "Columns:\n"
+            "  APPLIED           Last slot of the log that the member has applied\n"
+            "  CHOSEN            Last slot that the member knows to be committed\n"
+            "  EPOCH             Version of the cluster's membership\n"
+            "  LEVEL             Format level of the member's data; 7->8 while upgrading\n"
+            "  SUPPORTED LEVELS  Format levels that the member's gaveld supports\n"
+            "  VERIFIED SLOT     Last slot at which the member's state was found to match a\n"
+            "                    quorum, and an older version if one runs; 0 until then")
         ->callback([&action] { action = status; });
-    app.add_subcommand("version", "Print the version of this tool")->callback([&action] {
+    app.add_subcommand("version", "Print the version of gavel")->callback([&action] {
         action = version;
     });
 }

@@ -21,7 +21,18 @@ std::vector<std::string> split_choices(const std::string& type) {
 // CLI11 joins a type and the descriptions of its checks with ':'; people need the type.
 std::string type_of(const CLI::Option& option) {
     const std::string type = option.get_type_name();
-    return type.substr(0, type.find(':'));
+    constexpr std::string_view address = "HOST:PORT";  // The one type that has a colon itself.
+    return type.substr(0, type.find(':', type.starts_with(address) ? address.size() : 0));
+}
+
+// The choices are either the type, "a|b", or the description of a check, "TEXT:{a,b}".
+std::vector<std::string> choices_of(const CLI::Option& option) {
+    std::string type = option.get_type_name();
+    if (const auto brace = type.find(":{"); brace != std::string::npos && type.ends_with('}')) {
+        type = type.substr(brace + 2, type.size() - brace - 3);
+        std::ranges::replace(type, ',', '|');
+    }
+    return split_choices(type);
 }
 
 Parameter parameter_of(const CLI::Option& option) {
@@ -36,7 +47,7 @@ Parameter parameter_of(const CLI::Option& option) {
     } else if (option.get_items_expected_max() > 0) {
         parameter.value = type_of(option);
     }
-    parameter.choices = split_choices(option.get_type_name());
+    parameter.choices = choices_of(option);
     return parameter;
 }
 
@@ -52,6 +63,26 @@ CommandNode describe_under(const CLI::App& app, const std::string& path) {
             describe_under(*command, (path.empty() ? "" : path + " ") + command->get_name()));
     }
     return node;
+}
+
+std::string synopsis_with(const CommandNode& command, bool all_options) {
+    std::string text = command.path;
+    if (!command.commands.empty()) text += (text.empty() ? "" : " ") + std::string("COMMAND");
+    for (const auto& argument : command.arguments) {
+        const std::string shown = argument.value + (argument.repeatable ? "…" : "");
+        text += argument.required ? " " + shown : " [" + shown + "]";
+    }
+    for (const auto& option : command.options) {
+        if (option.flags.back() == "--help" || !(all_options || option.required)) continue;
+        const std::string shown =
+            option.flags.back() + (option.value.empty() ? "" : " " + option.value);
+        text += option.required ? " " + shown : " [" + shown + "]" + (option.repeatable ? "…" : "");
+    }
+    if (!all_options) text += " [OPTIONS]";
+    const std::string mark(command.command_mark());
+    if (mark == "--") text += " -- COMMAND [ARGUMENT…]";
+    if (mark == "--exec") text += " [--exec COMMAND [ARGUMENT…]]";
+    return text;
 }
 
 }  // namespace
@@ -72,23 +103,15 @@ std::string_view CommandNode::command_mark() const {
 
 CommandNode describe_commands(const CLI::App& app) { return describe_under(app, ""); }
 
-std::string synopsis(const CommandNode& command) {
-    std::string text = command.path;
-    if (!command.commands.empty()) text += (text.empty() ? "" : " ") + std::string("COMMAND");
-    for (const auto& argument : command.arguments) {
-        const std::string shown = argument.value + (argument.repeatable ? "…" : "");
-        text += argument.required ? " " + shown : " [" + shown + "]";
-    }
-    for (const auto& option : command.options) {
-        if (option.flags.back() == "--help") continue;
-        const std::string shown =
-            option.flags.back() + (option.value.empty() ? "" : " " + option.value);
-        text += option.required ? " " + shown : " [" + shown + "]" + (option.repeatable ? "…" : "");
-    }
-    const std::string mark(command.command_mark());
-    if (mark == "--") text += " -- COMMAND [ARGUMENT…]";
-    if (mark == "--exec") text += " [--exec COMMAND [ARGUMENT…]]";
-    return text;
+std::string Parameter::term() const {
+    if (is_positional()) return value;
+    std::string text;
+    for (const auto& flag : flags) text += (text.empty() ? "" : ", ") + flag;
+    return text + (value.empty() ? "" : " " + value);
 }
+
+std::string synopsis(const CommandNode& command) { return synopsis_with(command, true); }
+
+std::string short_synopsis(const CommandNode& command) { return synopsis_with(command, false); }
 
 }  // namespace gavel::cli

@@ -20,6 +20,8 @@ struct Parameter {
     bool repeatable = false;
 
     bool is_positional() const { return flags.empty(); }
+    // The parameter as help lists it: "KEY" or "--file FILE".
+    std::string term() const;
 };
 
 // What the tool can do, as data: read off the very parser that reads the command line, so that
@@ -42,5 +44,8 @@ CommandNode describe_commands(const CLI::App& app);
 
 // "lock NAME [--ttl DURATION] …", without the options that every command has.
 std::string synopsis(const CommandNode& command);
+
+// The same, with "[OPTIONS]" in place of the options that are not required.
+std::string short_synopsis(const CommandNode& command);
 
 }  // namespace gavel::cli

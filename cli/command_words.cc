@@ -1,4 +1,5 @@
 #include "cli/command_words.h"
+#include "cli/hints.h"
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -75,10 +76,25 @@ Complaint no_such_command(const CLI::App& group, const std::string& path, const 
         if (has_word(names, name)) names.emplace_back(alias);
     }
     const std::string near = nearest(word, names);
-    return {"there is no command '" + path + word + "'" +
+    return {"unknown command '" + path + word + "'" +
             (near.empty()
                  ? "; see gavel " + path + "--help"
                  : "; did you mean '" + path + find_command(group, near)->get_name() + "'?")};
+}
+
+// The word at `at` is not a command of gavel, but it may be one of another tool.
+Result<CommandWords, Complaint> read_foreign_command(const CLI::App& app, const Words& words,
+                                                     std::size_t at, bool wants_help) {
+    const std::string& word = words[at];
+    const std::size_t after = find_word(app, words, at + 1);
+    const std::string next = after < words.size() ? words[after] : "";
+    if (word == "restore" || word == "recover" || (word == "snapshot" && next == "restore")) {
+        const bool is_help = wants_help || has_word(words, "--help") || has_word(words, "-h");
+        return CommandWords{.is_incomplete = !is_help, .asks_for_restore = true};
+    }
+    const std::string hint(hint_for_command(word, next));
+    if (hint.empty()) return no_such_command(app, "", word);
+    return Complaint{"unknown command '" + word + "'; " + hint};
 }
 
 CommandWords cut_at(Words words, std::size_t end_of_own, std::size_t begin_of_command) {
@@ -108,7 +124,7 @@ Result<CommandWords, Complaint> cut_off_child(const CLI::App& command, Words wor
     // `gavel lock release deploy` must not run a program called deploy.
     if (find_command(*find_command(*command.get_parent(), "locks"), words[lock]) != nullptr) {
         return Complaint{"did you mean 'locks " + words[lock] +
-                         "'? A lock of this name needs '--' before its command"};
+                         "'? To use a lock with this name, put '--' before the command"};
     }
     const std::size_t child = find_word(command, words, lock + 1);
     return cut_at(std::move(words), child, child);
@@ -142,6 +158,8 @@ Result<CommandWords, Complaint> read_command_words(const CLI::App& app, Words wo
             continue;
         }
         const CLI::App* next = find_command(*command, words[at]);
+        if (next == nullptr && command == &app)
+            return read_foreign_command(app, words, at, wants_help);
         if (next == nullptr) return no_such_command(*command, path, words[at]);
         command = next;
         words[at++] = command->get_name();

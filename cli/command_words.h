@@ -18,6 +18,9 @@ struct CommandWords {
     std::vector<std::string> command{};  // That a child is to run.
     bool empty_command = false;          // The mark was there, but nothing after it.
     bool is_incomplete = false;  // It names only a group of commands; `own` asks for its help.
+    // The command is `restore`, which only prints instructions. `is_incomplete` is then set unless
+    // the user asked for help, so that a script does not take the instructions for a restore.
+    bool asks_for_restore = false;
 };
 
 // Replaces aliases, `help` and `--version`, and cuts off the child's command: for `lock` and

@@ -1,4 +1,5 @@
 #include "cli/completion.h"
+#include "cli/endpoint.h"
 
 #include <algorithm>
 #include <set>
@@ -82,6 +83,10 @@ private:
 
     void take_value(const Parameter& option, const std::string& value) {
         if (option.flags.back() == "--endpoint") target_.endpoints.push_back(value);
+        if (option.flags.back() == "--endpoints") {
+            for (auto& entry : split_endpoints(value))
+                target_.endpoints.push_back(std::move(entry));
+        }
         if (option.flags.back() == "--cluster") target_.cluster = value;
         if (option.flags.back() == "--ca") target_.tls.authorities = value;
         if (option.flags.back() == "--cert") target_.tls.certificate = value;

@@ -73,7 +73,7 @@ Candidates names_of(const Completion& wanted, const std::vector<Endpoint>& endpo
         // A shell types what all candidates share. Those that were left out may not share it.
         if (found.empty() || text_of(document, "next_cursor").empty()) return;
         if (found.size() == names_max) found.pop_back();
-        found.push_back({wanted.partial + "…", "there are more"});
+        found.push_back({wanted.partial + "…", "more results not shown"});
     };
     using Candidate = Completion::Candidate;
     switch (wanted.kind) {
@@ -209,18 +209,17 @@ int answer_shell(const CommandNode& tree, std::span<const std::string> arguments
 
 void add_completion_command(CLI::App& app, Action& action) {
     auto shell = std::make_shared<Shell>(Shell::bash);
-    auto* command = app.add_subcommand("completion", "Print what a shell reads to complete gavel");
+    auto* command = app.add_subcommand("completion", "Print a shell completion script");
     command->footer(
-        "bash: source <(gavel completion bash)\n"
-        "zsh:  source <(gavel completion zsh), after compinit\n"
-        "fish: gavel completion fish | source");
+        "To enable completion:\n  bash: source <(gavel completion bash)\n  zsh:  source <(gavel "
+        "completion zsh), after compinit\n  fish: gavel completion fish | source");
     add_choice(
         *command, "SHELL", {"bash", "zsh", "fish"},
         [shell](std::size_t chosen) {
             constexpr std::array shells{Shell::bash, Shell::zsh, Shell::fish};
             *shell = shells.at(chosen);
         },
-        "Which one")
+        "Shell to print the script for")
         ->required();
     command->callback([&action, shell] {
         action = [shell](Context& context) {

@@ -65,7 +65,7 @@ std::string json_complaint(const std::string& text) {
     if (!error) return "";
     const auto line =
         1 + std::count(text.begin(), text.begin() + static_cast<std::ptrdiff_t>(*error), '\n');
-    return "line " + std::to_string(line) + " is not JSON";
+    return "line " + std::to_string(line) + " is not valid JSON";
 }
 
 }  // namespace gavel::cli

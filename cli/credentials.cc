@@ -65,7 +65,7 @@ Result<TokenFile::Secret, Complaint> token_for(const Endpoint& endpoint) {
     if (!endpoint.is_secure && (!endpoint.is_on_this_machine() || endpoint.is_hearsay)) {
         return Complaint{
             endpoint.url() +
-            " is not asked: a token goes over plain HTTP only to this machine; use https://"};
+            ": refusing to send an access token over plain HTTP to a remote host; use https://"};
     }
     return endpoint.credentials->token().read();
 }
@@ -74,7 +74,7 @@ Result<std::vector<Endpoint>, Complaint> choose_endpoints(const std::vector<std:
                                                           std::string_view environment,
                                                           const TlsFiles& files) {
     if (files.certificate.empty() && !files.key.empty()) {
-        return Complaint{"--cert-key needs --cert, and GAVEL_CERT_KEY needs GAVEL_CERT"};
+        return Complaint{"--cert-key requires --cert, and GAVEL_CERT_KEY requires GAVEL_CERT"};
     }
     auto endpoints = choose_endpoints(flags, environment, files.any());
     if (!endpoints) return endpoints;

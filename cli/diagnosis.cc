@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <set>
 
+#include "alarms/queries.h"
 #include "cli/duration.h"
 #include "cli/endpoint.h"
 #include "cli/restart/restart_diagnosis.h"
 #include "cli/text.h"
 #include "cli/wire_diagnosis.h"
-#include "doctor/alarms.h"
 
 namespace gavel::cli {
 
@@ -39,10 +39,8 @@ bool is_left_over(const Asked& asked, const Asked& best) {
 
 // The list tells it sooner. The alarm comes with the member's id, so no balancer can mix it up.
 bool misses(const Asked& asked, std::uint64_t member) {
-    if (std::ranges::any_of(asked.status.alarms, doctor::is_alarm_of_installing)) return false;
-    for (const std::string& alarm : asked.status.alarms) {
-        if (doctor::is_alarm_of_silence(alarm, member)) return true;
-    }
+    if (has_alarm(asked.status.alarms, AlarmCode::snapshot_installing)) return false;
+    if (reports_unreachable(asked.status.alarms, member)) return true;
     const auto known = std::ranges::find(asked.members, member, &KnownMember::id);
     return !asked.status.is_founding && !asked.lacks_state && known != asked.members.end() &&
            !known->is_heard();
@@ -116,21 +114,24 @@ private:
         for (const auto& asked : survey_.asked) {
             if (is_left_over(asked, *best_)) {
                 add(Level::problem, "member-removed", asked.url,
-                    "member " + std::to_string(asked.status.id) + " runs there, and was removed",
-                    "Stop it. Empty its directory before it joins anew, or take it out of your "
-                    "endpoints.");
+                    "member " + std::to_string(asked.status.id) +
+                        " is running at this address but has been removed from the cluster",
+                    "Stop it. Empty its data directory before it joins again, or remove it from "
+                    "your endpoints.");
             }
             if (!asked.answered() || asked.status.cluster == best_->status.cluster) continue;
             add(Level::problem, "different-clusters", called(asked),
                 asked.url + " belongs to cluster " + asked.status.cluster + ", " + best_->url +
-                    " to " + best_->status.cluster,
-                std::string(whose(asked.url) != nullptr
-                                ? "A member of this cluster should be there. If it has lost its "
-                                  "directory and founded another: stop it, remove that member, and "
-                                  "let it join anew, empty. Else ask "
-                                : "Ask ") +
-                    "one cluster at a time: correct --endpoint or GAVEL_ENDPOINTS. If one of them "
-                    "was made from the other by gaveld recover, stop the old one for good.");
+                    " to cluster " + best_->status.cluster,
+                std::string(
+                    whose(asked.url) != nullptr
+                        ? "A member of this cluster should be at that address. If it lost its data "
+                          "directory and bootstrapped a new cluster, stop it, remove that member, "
+                          "and join it again with an empty data directory. Otherwise, query "
+                        : "Query ") +
+                    "one cluster at a time: correct --endpoint or GAVEL_ENDPOINTS. If one cluster "
+                    "was created from the other with gaveld recover, shut the old one down "
+                    "permanently.");
         }
     }
 
@@ -142,12 +143,13 @@ private:
             if (survey_.lacks_files_for(asked)) {
                 if (answers) continue;
                 add(Level::note, "not-asked", member != nullptr ? called(*member) : asked.url,
+                    asked.refuses_caller ? "not queried: permission to read the members was denied"
+                                         : "not queried: the Unix socket reaches only the local "
+                                           "member, and this member requires TLS",
                     asked.refuses_caller
-                        ? "it does not let this caller read the members"
-                        : "the socket leads to one member, and this one speaks TLS",
-                    asked.refuses_caller
-                        ? "To ask it, give the --token-file or --cert of an identity that may."
-                        : "To ask it, give --ca, --cert and --endpoint " +
+                        ? "To query it, pass the --token-file or --cert of an identity with that "
+                          "permission."
+                        : "To query it, pass --ca and --cert together with --endpoint " +
                               survey_.asked.front().url);
                 continue;
             }
@@ -159,16 +161,17 @@ private:
             }
             if (answers) {
                 add(Level::warning, "address-unreachable", called(*member),
-                    "it answers, but not at the address that it tells others: " + asked.error,
-                    "Set its --advertise to an address that clients reach.");
+                    "the member is running but unreachable at its advertised address: " +
+                        asked.error,
+                    "Set its --advertise to an address that clients can reach.");
                 continue;
             }
             const std::string who = member != nullptr ? called(*member) : asked.url;
             add(Level::problem, member != nullptr ? "member-unreachable" : "endpoint-unreachable",
                 who, asked.error,
                 member != nullptr ? doctor::advice_on_unreachable(*member)
-                                  : "Start what is to be there. If nothing is, take it out of "
-                                    "--endpoint or GAVEL_ENDPOINTS.");
+                                  : "Start the member that should be at this address, or remove "
+                                    "the address from --endpoint or GAVEL_ENDPOINTS.");
         }
     }
 
@@ -188,9 +191,9 @@ private:
                 !member.client_address.empty())
                 continue;
             add(Level::problem, "member-unreachable", called(member),
-                "it was last heard from " + format_duration(*member.last_contact) +
-                    " ago, and how clients reach it is not known",
-                "Start it, or mend the network to it.");
+                "last contact was " + format_duration(*member.last_contact) +
+                    " ago, and its client address is unknown",
+                "Start the member, or check the network to it.");
         }
     }
 
@@ -198,12 +201,14 @@ private:
         for (const auto& member : best_->members) {
             if (!survey_.is_hidden(member)) continue;
             add(Level::note, "not-asked", called(member),
-                "it tells the address of another member: " + member.client_address,
-                "To ask it, give its own address as an --endpoint, or give it its own "
+                "not queried: it advertises the same address as another member, " +
+                    member.client_address,
+                "To query it, pass its own address with --endpoint, or give it a unique "
                 "--advertise.");
             if (member.is_heard() || !member.last_contact) continue;
             add(Level::problem, "member-unreachable", called(member),
-                called(*best_) + " does not hear from it", doctor::advice_on_unreachable(member));
+                called(*best_) + " cannot reach this member",
+                doctor::advice_on_unreachable(member));
         }
     }
 
@@ -222,7 +227,8 @@ private:
         if (surely <= clock_limit) return;
         add(Level::warning, "clocks-differ", called(*latest),
             "its clock is " + format_duration(apart) + " ahead of " + called(*earliest) + "'s",
-            "Run NTP on all of them: dates follow the majority, and logs mislead.");
+            "Run NTP on all members. Timestamps follow the majority's clocks, and clock skew makes "
+            "logs hard to compare.");
     }
 
     void endpoints() {
@@ -238,8 +244,8 @@ private:
             if (member.client_address.empty() || !endpoint) continue;
             if (elsewhere && is_loopback(*endpoint)) {
                 add(Level::warning, "advertises-loopback", called(member),
-                    "it tells clients that it is at " + member.client_address,
-                    "Set its --advertise to an address that clients on other machines reach.");
+                    "it advertises the loopback address " + member.client_address,
+                    "Set its --advertise to an address that clients on other hosts can reach.");
             }
             // No list can be made of addresses that members share.
             is_shared =
@@ -266,10 +272,10 @@ private:
             std::ranges::any_of(survey_.asked, is_mismatched))
             return;
         add(Level::note, "endpoints-incomplete", missing,
-            "not among your endpoints: when those that are fail, you have none",
+            "missing from your endpoints, so the client cannot fail over to every member",
             survey_.cluster.empty() ? "export GAVEL_ENDPOINTS=" + all
                                     : "Under [clusters." + survey_.cluster +
-                                          "] in config.toml: endpoints = \"" + all + '"');
+                                          "] in config.toml, set: endpoints = \"" + all + '"');
     }
 
     const Survey& survey_;

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <ostream>
 
+#include "alarms/catalogue.h"
 #include "cli/client.h"
 #include "cli/commands.h"
 #include "cli/diagnosis.h"
@@ -22,23 +23,21 @@ constexpr milliseconds doctor_patience{3000};
 constexpr milliseconds passing{2500};
 constexpr int exit_problems = 1;
 
-// "3 members, n1 leads, 1 of 3 voters may be lost"
 std::string summary(const Survey& survey) {
     const Asked& best = *survey.best();
     const Margin margin = margin_of(survey);
-    std::string leader = survey.is_partial() ? "no leader is known" : "nobody leads";
+    std::string leader = survey.is_partial() ? "leader unknown" : "no leader";
     for (const auto& member : best.members) {
-        if (member.id == best.status.leader) leader = member.name + " leads";
+        if (member.id == best.status.leader) leader = member.name + " is the leader";
     }
     const auto members = best.members.size();
     const std::string head =
         std::to_string(members) + (members == 1 ? " member, " : " members, ") + leader + ", ";
-    if (margin.lacks_quorum()) return head + "no quorum";
-    return head +
-           (margin.unsure > 0 ? "it is not known how many"
-                              : std::to_string(std::max(margin.tolerated(), 0L))) +
-           " of " + std::to_string(margin.voters) + (margin.voters == 1 ? " voter" : " voters") +
-           " may be lost";
+    if (margin.lacks_quorum()) return head + "quorum lost";
+    if (margin.unsure > 0) return head + "fault tolerance unknown";
+    return head + std::to_string(std::max(margin.tolerated(), 0L)) + " of " +
+           std::to_string(margin.voters) + (margin.voters == 1 ? " voter" : " voters") +
+           " can fail";
 }
 
 void print_for_people(const Context& context, const Survey& survey,
@@ -46,8 +45,10 @@ void print_for_people(const Context& context, const Survey& survey,
     for (const auto& finding : findings) {
         const std::string who = finding.who.empty() ? "" : finding.who + ": ";
         const std::string level = to_string(finding.level);
+        const std::string alarm =
+            finding.alarm ? ' ' + std::string(definition_of(*finding.alarm).name) : "";
         context.out << painted(level, tone_of_level(level), context.color) << ": "
-                    << printable(who + finding.what + " (" + finding.code + ")") << "\n    "
+                    << printable(who + finding.what + " (" + finding.code + alarm + ")") << "\n    "
                     << printable(finding.advice) << '\n';
     }
     const bool healthy = is_healthy(findings);
@@ -58,11 +59,13 @@ void print_for_people(const Context& context, const Survey& survey,
 }
 
 nlohmann::json finding_json(const Finding& finding) {
-    return {{"level", to_string(finding.level)},
-            {"code", finding.code},
-            {"who", finding.who},
-            {"what", finding.what},
-            {"advice", finding.advice}};
+    nlohmann::json document{{"level", to_string(finding.level)},
+                            {"code", finding.code},
+                            {"who", finding.who},
+                            {"what", finding.what},
+                            {"advice", finding.advice}};
+    if (finding.alarm) document["alarm"] = definition_of(*finding.alarm).name;
+    return document;
 }
 
 nlohmann::json finding_json(const Asked& asked) {
@@ -128,15 +131,18 @@ int doctor(const Context& context) {
         for (const auto& asked : survey.asked) context.fail(asked.error);
         if (std::ranges::any_of(survey.asked, &Asked::lacks_state)) {
             return context.fail(
-                "only a newcomer answers; give the endpoint of another member, too");
+                "only a joining member responded; add the endpoint of an existing member");
         }
         if (std::ranges::any_of(survey.asked, is_mismatched))
             return context.fail(advice_on_mismatch, exit_unavailable);
         if (std::ranges::any_of(survey.asked, &Asked::refuses_caller))
-            return context.fail("gavel doctor needs an identity that may read the members",
-                                exit_denied);
-        return context.fail("no member answers; is one running there? (gaveld, gavel playground)",
-                            exit_unavailable);
+            return context.fail(
+                "gavel doctor needs an identity with permission to read the member list",
+                exit_denied);
+        return context.fail(
+            "no member responded; check the endpoints and that gaveld is running, or start a test "
+            "cluster with 'gavel playground'",
+            exit_unavailable);
     }
     complete_survey(context, survey);
     auto findings = diagnose(survey);
@@ -157,8 +163,9 @@ int doctor(const Context& context) {
 
 void add_doctor_command(CLI::App& app, Action& action) {
     auto* command =
-        app.add_subcommand("doctor", "Find out what is wrong with the cluster, and what to do");
-    command->footer("Exit code: 0 healthy, 1 with problems, 125 when no member answers.");
+        app.add_subcommand("doctor", "Diagnose problems in the cluster and suggest fixes");
+    command->footer(
+        "Exit code: 0 if the cluster is healthy, 1 if it has problems, 125 if no member responds.");
     command->callback([&action] { action = doctor; });
 }
 

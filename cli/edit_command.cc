@@ -65,7 +65,8 @@ public:
     int run() {
         const std::string editor = choose_editor();
         if (editor.empty()) {
-            return context_.fail("there is no terminal; set VISUAL or EDITOR");
+            return context_.fail(
+                "cannot start the default editor without a terminal; set VISUAL or EDITOR");
         }
         if (const auto failure = fetch()) return context_.fail(*failure);
         auto file = EditedFile::make(is_json_type(content_type()) ? "value.json" : "value.txt",
@@ -102,7 +103,7 @@ private:
                      .session = std::string(answer->header("gavel-session"))};
         if (original_.etag.empty()) {
             return Failure{.code = "bad-answer",
-                           .detail = "the answer has no ETag",
+                           .detail = "the response has no ETag header",
                            .request_id = std::string(answer->header("x-request-id"))};
         }
         return std::nullopt;
@@ -124,8 +125,8 @@ private:
         if (signalled == SIGTERM || signalled == SIGHUP) return exit_by_signal(signalled);
         if (code == 0) return exit_success;
         if (signalled != 0) return exit_by_signal(signalled);
-        return complain("the editor ended with exit code " + std::to_string(code) +
-                        "; nothing was put");
+        return complain("the editor exited with code " + std::to_string(code) +
+                        "; the key was not changed");
     }
 
     // Editors end the last line of a file, and some save a text with a byte-order mark or in
@@ -157,14 +158,14 @@ private:
     int take(EditedFile& file, const std::string& value) {
         const bool other_type = !original_.etag.empty() && content_type() != original_.content_type;
         if (value == original_.value && !other_type) {
-            context_.say("nothing was changed");
+            context_.say("no changes");
             return exit_success;
         }
         const std::string type =
             content_type().empty() ? default_content_type(value) : content_type();
         const auto complaint = is_json_type(type) ? json_complaint(value) : "";
         if (!complaint.empty()) {
-            complain(complaint + "; nothing was put");
+            complain(complaint + "; the key was not changed");
             return keep(file);
         }
         Call put{.method = "PUT",
@@ -185,7 +186,8 @@ private:
         if (answer) return print(*answer);
         context_.fail(answer.error());
         if (answer.error().code == "precondition-failed") {
-            context_.say(options_.key + " was changed by somebody else meanwhile");
+            context_.say(options_.key +
+                         " was modified by another client while you were editing it");
         }
         return keep(file);
     }
@@ -207,7 +209,7 @@ private:
 
     int keep(EditedFile& file) const {
         file.keep();
-        context_.say("what was edited is kept in " + file.path().string());
+        context_.say("your edits are saved in " + file.path().string());
         return exit_error;
     }
 
@@ -221,14 +223,15 @@ private:
 
 void add_edit_command(CLI::App& app, Action& action) {
     auto options = std::make_shared<EditOptions>();
-    auto* command = app.add_subcommand("edit", "Change the value of a key in an editor");
-    command->footer("The editor is $VISUAL, else $EDITOR, else vi.");
-    command->add_option("KEY", options->key, "The key; it need not be there yet")->required();
+    auto* command = app.add_subcommand("edit", "Edit the value of a key in a text editor");
+    command->footer("The editor is $VISUAL, $EDITOR or vi, in that order.");
+    command->add_option("KEY", options->key, "Key to edit; it is created if it does not exist")
+        ->required();
     command
         ->add_option("--content-type", options->content_type,
-                     "Default: as it is; of a new key, found from the value")
+                     "Content type of the value (default: unchanged, or detected for a new key)")
         ->check([](const std::string& text) {
-            return text == printable(text) ? std::string() : "it has a control character";
+            return text == printable(text) ? std::string() : "must not contain control characters";
         });
     add_note_options(*command, options->note);
     command->callback([&action, options] {

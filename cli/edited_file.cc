@@ -48,12 +48,13 @@ Result<EditedFile, Complaint> EditedFile::make(const std::string& name, const st
     std::error_code error;
     const fs::path parent = fs::temp_directory_path(error);
     std::string folder = ((error ? fs::path("/tmp") : parent) / "gavel-edit-XXXXXX").string();
-    if (::mkdtemp(folder.data()) == nullptr) return cannot("make", folder);  // For its owner only.
+    if (::mkdtemp(folder.data()) == nullptr)
+        return cannot("create", folder);  // For its owner only.
     EditedFile file(folder, fs::path(folder) / name);
 
     const int descriptor =
         ::open(file.path_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
-    if (descriptor < 0) return cannot("make", file.path_);
+    if (descriptor < 0) return cannot("create", file.path_);
     const bool written = write_all(descriptor, text);
     const bool closed = ::close(descriptor) == 0;
     if (!written || !closed) return cannot("write", file.path_);

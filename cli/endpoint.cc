@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cli/text.h"
 #include "net/local_socket.h"
 
 namespace gavel::cli {
@@ -25,7 +26,8 @@ Result<Endpoint, Complaint> parse_socket(std::string_view text) {
     if (!path.starts_with('/') || path.size() > net::socket_path_bytes_max ||
         path.find('\0') != std::string_view::npos) {
         return Complaint{"'" + std::string(text) +
-                         "' is not unix: and an absolute path of up to 107 bytes"};
+                         "' is not a valid socket endpoint: expected unix: and an absolute path of "
+                         "at most 107 bytes"};
     }
     return Endpoint{
         .host = "localhost", .port = std::string(default_port), .socket = std::string(path)};
@@ -43,18 +45,22 @@ std::string Endpoint::url() const {
 }
 
 Result<Endpoint, Complaint> parse_endpoint(std::string_view text, bool is_secure) {
+    // Schemes are case-insensitive (RFC 3986, section 3.1).
+    const std::string folded = lower(std::string(text));
     // "unix:7400" is a host and a port.
-    if (text.starts_with("unix:") && !text.ends_with('/') && text.find('/') != std::string::npos) {
+    if (folded.starts_with("unix:") && !text.ends_with('/') &&
+        text.find('/') != std::string::npos) {
         return parse_socket(text);
     }
-    const bool may_mean_a_socket = text.starts_with('/') || text.starts_with("unix:");
-    const Complaint complaint{"'" + std::string(text) + "' is not an endpoint such as " +
+    const bool may_mean_a_socket = text.starts_with('/') || folded.starts_with("unix:");
+    const Complaint complaint{"'" + std::string(text) +
+                              "' is not a valid endpoint: expected a URL such as " +
                               std::string(may_mean_a_socket ? "unix:/PATH" : default_endpoint)};
     std::string_view rest = text;
     if (const auto scheme = rest.find("://"); scheme != std::string_view::npos) {
-        is_secure = rest.substr(0, scheme) == "https";
-        if (!is_secure && rest.substr(0, scheme) != "http")
-            return Complaint{complaint.text + " (only http and https are spoken)"};
+        is_secure = folded.substr(0, scheme) == "https";
+        if (!is_secure && folded.substr(0, scheme) != "http")
+            return Complaint{complaint.text + " (the scheme must be http, https or unix)"};
         rest.remove_prefix(scheme + 3);
     }
     if (rest.ends_with('/')) rest.remove_suffix(1);

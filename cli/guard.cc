@@ -21,12 +21,16 @@ bool is_number(const std::string& text) {
 }  // namespace
 
 void add_guard_options(CLI::App& command, GuardOptions& options) {
-    auto* held =
-        command.add_flag("--guard", options.held,
-                         "Only while the lock is held that this runs under (gavel lock NAME -- …)");
-    auto* lock = command.add_option("--lock", options.lock, "Only while this lock is held …")
-                     ->excludes(held);
-    auto* token = add_number(command, "--token", options.token, "… with this token");
+    auto* held = command.add_flag(
+        "--guard", options.held,
+        "Write only while the enclosing lock is held (inside gavel lock NAME -- COMMAND)");
+    auto* lock =
+        command
+            .add_option(
+                "--lock", options.lock,
+                "Write only while this lock is held with the fencing token given by --token")
+            ->excludes(held);
+    auto* token = add_number(command, "--token", options.token, "Fencing token for --lock");
     lock->needs(token);
     token->needs(lock);
 }
@@ -43,9 +47,8 @@ std::optional<int> add_guard(Call& call, const GuardOptions& options, const Cont
         const bool named = session.empty() || (session[0] == 's' && is_number(session.substr(1)));
         if (lock.empty() || !is_number(token) || !named) {
             context.say(
-                "--guard: GAVEL_LOCK_NAME, GAVEL_LOCK_TOKEN and GAVEL_SESSION do not name a lock; "
-                "this "
-                "is for commands that gavel lock runs");
+                "--guard works only in a command started by gavel lock: GAVEL_LOCK_NAME, "
+                "GAVEL_LOCK_TOKEN and GAVEL_SESSION are missing or invalid");
             return exit_usage;
         }
     }

@@ -13,6 +13,7 @@
 #include "cli/content_type.h"
 #include "cli/exit_code.h"
 #include "cli/guard.h"
+#include "cli/hints.h"
 #include "cli/json.h"
 #include "cli/options.h"
 #include "cli/render.h"
@@ -69,7 +70,7 @@ std::optional<Failure> find_last_change(Client& client, DiffOptions& options) {
     if (!page) return page.error();
     const auto changes = page->value("changes", nlohmann::json::array());
     if (changes.empty())
-        return Failure{.code = "bad-answer", .detail = "the answer has no changes"};
+        return Failure{.code = "bad-answer", .detail = "the response lists no changes"};
     options.to = changes[0].value("revision", std::uint64_t{1});
     options.from = *options.to - 1;
     return std::nullopt;
@@ -97,7 +98,11 @@ int diff(const Context& context, DiffOptions options) {
     std::string target = history_target(options.key) + "&from=" + std::to_string(*options.from);
     if (options.to) target += "&to=" + std::to_string(*options.to);
     const auto answer = call_json(client, {.target = target});
-    if (!answer) return context.fail(answer.error());
+    if (!answer) {
+        const int code = context.fail(answer.error());
+        hint_if_version_was_given(context, answer.error(), options.from, options.key);
+        return code;
+    }
     if (context.format == Format::json || context.format == Format::jsonl) {
         print_json(context, *answer);
         return exit_success;
@@ -110,6 +115,8 @@ int diff(const Context& context, DiffOptions options) {
     }
     const std::string lines = text_diff(lines_of(from), lines_of(to));
     if (context.format == Format::value) {
+        if (text_of(from, "encoding") == "base64" || text_of(to, "encoding") == "base64")
+            context.say("the values differ; a binary value is shown only by its size");
         context.out << lines << std::flush;
         return exit_success;
     }
@@ -149,7 +156,12 @@ int rollback(const Context& context, const RollbackOptions& options) {
     if (const auto refused = add_guard(call, options.guard, context)) return *refused;
     add_note(call, context, options.note);
     const auto answer = call_json(client, call);
-    if (!answer) return context.fail(answer.error());
+    if (!answer) {
+        const int code = context.fail(answer.error());
+        hint_if_version_was_given(context, answer.error(), options.to,
+                                  is_prefix ? "KEY" : options.target);
+        return code;
+    }
     if (context.format == Format::json || context.format == Format::jsonl) {
         print_json(context, *answer);
         return exit_success;
@@ -165,7 +177,7 @@ int rollback(const Context& context, const RollbackOptions& options) {
     const auto count =
         answer->value("restored", std::size_t{0}) + answer->value("deleted", std::size_t{0});
     if (options.dry_run && count > changes.size()) {
-        context.say("these are the first " + std::to_string(changes.size()) + " of " +
+        context.say("showing the first " + std::to_string(changes.size()) + " of " +
                     std::to_string(count) + " changes");
     }
     context.out << (options.dry_run ? "would roll back " : "rolled back ")
@@ -185,12 +197,13 @@ void add_history(CLI::App& app, Action& action) {
         bool erases{};
     };
     auto options = std::make_shared<Options>();
-    auto* command = app.add_subcommand("history", "List the changes of a key, newest first");
-    command->add_option("KEY", options->key, "The key")->required();
-    auto* limit = add_number(*command, "--limit", options->limit, "No more than this many", 1);
+    auto* command = app.add_subcommand("history", "List the changes to a key, newest first");
+    command->add_option("KEY", options->key, "Key to inspect")->required();
+    auto* limit =
+        add_number(*command, "--limit", options->limit, "Show at most this many changes", 1);
     command
         ->add_flag("--erase", options->erases,
-                   "Forget all its values but the present one, for good")
+                   "Permanently erase all values of the key except the current one")
         ->excludes(limit);
     command->callback([&action, options] {
         action = [options](Context& context) {
@@ -202,11 +215,13 @@ void add_history(CLI::App& app, Action& action) {
 
 void add_diff(CLI::App& app, Action& action) {
     auto options = std::make_shared<DiffOptions>();
-    auto* command = app.add_subcommand("diff", "Show how a key differs between two revisions");
-    command->add_option("KEY", options->key, "The key")->required();
+    auto* command = app.add_subcommand("diff", "Compare the values of a key at two revisions");
+    command->add_option("KEY", options->key, "Key to compare")->required();
     auto* from = add_number(*command, "--from", options->from,
-                            "As of this revision; default: before the last change");
-    add_number(*command, "--to", options->to, "As of this revision; default: now")->needs(from);
+                            "Older revision (default: just before the last change)");
+    add_number(*command, "--to", options->to,
+               "Newer revision; requires --from (default: the current revision)")
+        ->needs(from);
     command->callback([&action, options] {
         action = [options](Context& context) { return diff(context, *options); };
     });
@@ -214,15 +229,21 @@ void add_diff(CLI::App& app, Action& action) {
 
 void add_rollback(CLI::App& app, Action& action) {
     auto options = std::make_shared<RollbackOptions>();
-    auto* command = app.add_subcommand(
-        "rollback", "Bring a key, or all that begin with a prefix, back to a revision");
-    command->add_option("KEY|PREFIX", options->target, "A prefix if it ends with '/' or is empty")
+    auto* command =
+        app.add_subcommand("rollback", "Roll a key or a prefix back to an earlier revision");
+    command
+        ->add_option("KEY|PREFIX", options->target,
+                     "Key to roll back; treated as a prefix if it ends with '/' or is empty")
         ->required();
-    add_number(*command, "--to", options->to, "What it was as of this revision")->required();
+    add_number(*command, "--to", options->to,
+               "Revision (not version) to roll back to, as listed by gavel history")
+        ->required();
     add_number(*command, "--if-as-at", options->if_as_at,
-               "Only if the keys are still as at this revision, which --dry-run -o value prints");
-    command->add_flag("--prefix", options->is_prefix, "All keys that begin so");
-    command->add_flag("--dry-run", options->dry_run, "Change nothing; show what would change");
+               "Roll back only if the keys are unchanged since this revision, which --dry-run -o "
+               "value prints");
+    command->add_flag("--prefix", options->is_prefix, "Treat the argument as a prefix");
+    command->add_flag("--dry-run", options->dry_run,
+                      "Show what would change without changing anything");
     add_guard_options(*command, options->guard);
     add_note_options(*command, options->note);
     command->callback([&action, options] {

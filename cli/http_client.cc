@@ -34,6 +34,7 @@ using Socket = asio::generic::stream_protocol::socket;
 
 namespace {
 
+// Streamed bodies (watches and backups) have no size limit, except those of error responses.
 constexpr std::uint64_t body_max_bytes = 256ULL << 20;
 constexpr std::size_t error_body_max_bytes = 1U << 20;
 constexpr std::size_t read_bytes = 64
@@ -122,7 +123,7 @@ public:
             const auto error = wait(deadline, [&](auto handler) {
                 http::async_read_some(*stream_, buffer_, parser, std::move(handler));
             });
-            if (error) return fail(error, "no answer");
+            if (error) return fail(error, "no response");
         }
 
         HttpResponse response = head_of(parser.get());
@@ -183,7 +184,7 @@ private:
             const bool hung_up =
                 error == asio::error::broken_pipe || error == asio::error::connection_reset;
             if (hung_up && request.body.size() > unsent_bytes_max) return std::nullopt;
-            if (error) return fail(error, "sending failed");
+            if (error) return fail(error, "cannot send the request");
             if (request.body.size() > unsent_bytes_max)
                 deadline = Clock::now() + request.time_limit;
             if (writer.is_done()) return std::nullopt;
@@ -236,7 +237,7 @@ private:
                 stream_->async_shake_hands(*keyring, tls::Session::Side::dials, endpoint.host,
                                            std::move(handler));
             });
-            if (error) return fail(error, "no handshake");
+            if (error) return fail(error, "TLS handshake failed");
         }
         return std::nullopt;
     }
@@ -247,12 +248,13 @@ private:
                                          boost::optional<std::uint64_t> body_limit,
                                          Clock::time_point deadline) {
         do {
-            if (parser && Clock::now() >= deadline) return fail(beast::error::timeout, "no answer");
+            if (parser && Clock::now() >= deadline)
+                return fail(beast::error::timeout, "no response");
             parser.emplace().body_limit(body_limit);
             const auto error = wait(deadline, [&](auto handler) {
                 http::async_read_header(*stream_, buffer_, *parser, std::move(handler));
             });
-            if (error) return fail(error, "no answer");
+            if (error) return fail(error, "no response");
         } while (parser->get().result_int() < 200);
         if (is_foreign(parser->get())) return fail_as_foreign();
         return std::nullopt;
@@ -271,7 +273,7 @@ private:
             if (error == http::error::need_buffer) error = {};
             const auto received = piece.size() - parser.get().body().size;
             if (received > 0 && !on_piece({piece.data(), received})) return std::nullopt;
-            if (error) return fail(error, "the stream ended");
+            if (error) return fail(error, "the stream was closed");
         }
         return std::nullopt;
     }
@@ -336,8 +338,8 @@ private:
     HttpFailure fail_as_foreign() {
         close();
         return {HttpFailure::Kind::refused,
-                "this is no Gavel server: its answer has no Gavel-Revision; if a proxy dropped "
-                "that, the request may have been done",
+                "not a Gavel server: the response has no Gavel-Revision header; if a proxy removed "
+                "it, the request may have been applied",
                 true, true};
     }
 

@@ -22,14 +22,14 @@ std::string in_tenths(BootClock::duration duration) {
 std::string consequence(const Lease& lease, OnLost on_lost) {
     switch (on_lost) {
         case OnLost::term:
-            return "sent TERM, and KILL " + in_tenths(lease.kill_due() - lease.term_due()) +
-                   " after it";
+            return "sent SIGTERM, then SIGKILL " + in_tenths(lease.kill_due() - lease.term_due()) +
+                   " later";
         case OnLost::kill:
             return "killed";
         case OnLost::none:
             break;
     }
-    return "left to go on without it";
+    return "left running without the lock";
 }
 
 }  // namespace
@@ -43,7 +43,7 @@ std::optional<std::string> Jeopardy::look(const Lease& lease, const std::string&
     if (late == in_jeopardy_) return std::nullopt;
     in_jeopardy_ = late;
     if (late) return begun(lease, trouble, now);
-    return lock_ + " is safe again: a keep-alive of session " + session_ + " was confirmed";
+    return lock_ + " is no longer at risk: a keep-alive for session " + session_ + " was confirmed";
 }
 
 BootClock::time_point Jeopardy::next_look(const Lease& lease) const {
@@ -52,10 +52,11 @@ BootClock::time_point Jeopardy::next_look(const Lease& lease) const {
 
 std::string Jeopardy::begun(const Lease& lease, const std::string& trouble,
                             BootClock::time_point now) const {
-    return lock_ + " is in jeopardy: no keep-alive of session " + session_ + " was confirmed for " +
-           in_tenths(now - lease.confirmed) + "; in " + in_tenths(lease.loss_due(on_lost_) - now) +
-           " it counts as lost, and the command is " + consequence(lease, on_lost_) +
-           (trouble.empty() ? "" : "; the last one: " + trouble);
+    return lock_ + " is at risk: no keep-alive for session " + session_ +
+           " has been confirmed for " + in_tenths(now - lease.confirmed) + "; in " +
+           in_tenths(lease.loss_due(on_lost_) - now) +
+           " the lock will be considered lost and the command will be " +
+           consequence(lease, on_lost_) + (trouble.empty() ? "" : "; last error: " + trouble);
 }
 
 }  // namespace gavel::cli

@@ -97,7 +97,7 @@ public:
         } catch (const std::system_error& error) {
             // Both threads start before the command does.
             if (error.code() != std::errc::resource_unavailable_try_again) throw;
-            complaint_ = "cannot start a thread: the limit on processes or on memory is reached";
+            complaint_ = "cannot start a thread: the process or memory limit has been reached";
             leave(Farewell::quiet);
             return exit_error;
         }
@@ -118,7 +118,8 @@ private:
                                .limit = options_.limit},
                               [this](const std::string& held) { messages_.say(held); });
             if (end.kind != LockWaitEnd::Kind::session_ended) return finish(end);
-            messages_.say("session " + session_ + " ended while waiting; queueing again");
+            messages_.say("session " + session_ +
+                          " ended while waiting for the lock; queueing again with a new session");
             keeper_.reset();
         }
     }
@@ -181,7 +182,7 @@ private:
     std::string busy_sentence(const Failure& refusal) {
         const std::string holders = account_of_holders(client_, options_.name, refusal);
         if (!holders.empty()) return options_.name + " is held by " + holders;
-        return options_.name + " is not to be had: " + refusal.detail;
+        return options_.name + " is not available: " + refusal.detail;
     }
 
     std::string timed_out_sentence(const Failure& last) {
@@ -189,7 +190,7 @@ private:
                                      " waiting for " + options_.name;
         const std::string holders = account_of_holders(client_, options_.name, last);
         if (!holders.empty()) return sentence + ", held by " + holders;
-        if (last.status == 0 || last.is_foreign) return sentence + ": no member answered";
+        if (last.status == 0 || last.is_foreign) return sentence + ": no member responded";
         return sentence + ": " + last.detail;
     }
 
@@ -218,7 +219,7 @@ private:
         const int code = run_child(token, signals);
         if (!leave() || code == exit_lock_lost || !complaint_.empty()) return code;
         complaint_ =
-            "lock lost before the command had ended; its exit code was " + std::to_string(code);
+            "lock lost before the command finished; its exit code was " + std::to_string(code);
         return exit_lock_lost;
     }
 
@@ -316,7 +317,7 @@ private:
                           (ended.error().status == 404 && !ended.error().is_foreign);
         if (!done && farewell == Farewell::told) {
             messages_.say("could not end session " + session_ +
-                          " (it lapses by itself): " + describe(ended.error()));
+                          " (it will expire after its TTL): " + describe(ended.error()));
         }
         if (released || !lookout_) return false;
         // A refusal may also follow a release by the command itself, a first try whose answer was
@@ -330,10 +331,11 @@ private:
             return true;
         const bool is_turned_away = is_anothers || (!ended && ended.error().status == 401);
         if (sight == BreakLookout::Sight::none && !was_over)
-            messages_.say("cannot tell whether " + options_.name + " was broken: " +
-                              (is_turned_away ? "the token does not count any more"
-                                              : "no member told in time"),
-                          Tone::bad);
+            messages_.say(
+                "cannot determine whether " + options_.name + " was broken: " +
+                    (is_turned_away ? "the access token is no longer valid for this session"
+                                    : "no member responded in time"),
+                Tone::bad);
         return sight == BreakLookout::Sight::a_break;
     }
 
@@ -368,18 +370,23 @@ void add_lock_command(CLI::App& app, Action& action) {
     };
     auto flags = std::make_shared<Flags>();
     auto* command = app.add_subcommand("lock", "Run a command while holding a lock");
-    command->footer("The command comes last: gavel lock NAME [OPTIONS] [--] COMMAND [ARGUMENTS]");
-    command->add_option("NAME", flags->options.name, "The lock")->required();
-    add_duration(*command, "--ttl", flags->ttl,
-                 "How long the lock outlives the last keep-alive (15s)", std::chrono::seconds{1},
-                 std::chrono::hours{24});
-    command->add_flag("--shared", flags->options.shared,
-                      "Share the lock with others that ask for it so");
+    command->footer(
+        "The command receives GAVEL_LOCK_NAME, GAVEL_LOCK_TOKEN (the fencing token) "
+        "and\nGAVEL_SESSION in its environment. The '--' before the command is optional.\nExit "
+        "code: that of the command, or 122 if the lock was lost.");
+    command->add_option("NAME", flags->options.name, "Name of the lock")->required();
+    add_duration(
+        *command, "--ttl", flags->ttl,
+        "Session TTL: the lock is released this long after the last keep-alive (default: 15s)",
+        std::chrono::seconds{1}, std::chrono::hours{24});
+    command->add_flag("--shared", flags->options.shared, "Acquire the lock in shared mode");
     add_number(*command, "--limit", flags->options.limit,
-               "Share it among at most so many (a semaphore)", 1);
+               "Allow at most this many holders (a semaphore)", 1);
     auto* timeout = add_duration(*command, "--timeout", flags->options.timeout,
-                                 "Wait no longer than this; exit 124");
-    command->add_flag("--no-wait", flags->options.no_wait, "Do not wait at all; exit 123")
+                                 "Exit with 124 if the lock is not acquired within this time");
+    command
+        ->add_flag("--no-wait", flags->options.no_wait,
+                   "Exit with 123 if the lock is not available immediately")
         ->excludes(timeout);
     add_choice(
         *command, "--on-lost", {"term", "kill", "none"},
@@ -387,12 +394,12 @@ void add_lock_command(CLI::App& app, Action& action) {
             constexpr std::array choices{OnLost::term, OnLost::kill, OnLost::none};
             flags->options.on_lost = choices.at(chosen);
         },
-        "What the command gets when the lock is lost (term, then kill)");
+        "Signal for the command if the lock is lost; term is followed by kill (default: term)");
     command->callback([&action, flags] {
         if (flags->ttl) flags->options.ttl = *flags->ttl;
         action = [flags](Context& context) {
             if (context.command.empty()) {
-                context.say("lock: a command is needed after '--'");
+                context.say("lock: missing the command to run; use gavel lock NAME -- COMMAND");
                 return exit_usage;
             }
             flags->options.command = context.command;

@@ -49,7 +49,7 @@ LockWaitEnd read_grant(const HttpResponse& answer) {
     return {.kind = EndKind::failed,
             .failure = {.status = answer.status,
                         .code = "bad-answer",
-                        .detail = "the answer has no token",
+                        .detail = "the response contains no fencing token",
                         .request_id = std::string(answer.header("x-request-id"))}};
 }
 

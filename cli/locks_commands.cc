@@ -102,12 +102,12 @@ void print_explanation(const Context& context, const nlohmann::json& lock) {
     for (const auto& holder : lock.value("holders", nlohmann::json::array())) {
         const auto asked = holder.find("asked_to_let_go");
         if (asked == holder.end()) continue;
-        context.out << text_of(holder, "session") << " was asked to let go by "
+        context.out << text_of(holder, "session") << " was asked to release the lock by "
                     << printable(text_of(*asked, "author") + ": " + text_of(*asked, "reason"))
                     << '\n';
     }
     const std::string limit = text_of(lock, "limit");
-    if (!limit.empty()) context.out << lock_mode(lock) << " hold it\n";
+    if (!limit.empty()) context.out << lock_mode(lock) << " permits in use\n";
     if (last != lock.end() && text_of(*last, "reason") == "forced") {
         context.out << "forced by " << printable(text_of(*last, "author")) << ": "
                     << printable(text_of(*last, "comment")) << '\n';
@@ -165,8 +165,9 @@ int release(const Context& context, const ReleaseOptions& options) {
     } else if (answer->value("left_queue", false)) {
         context.out << "left the queue of " << options.name << '\n';
     } else if (options.asks_first) {
-        context.out << "asked for " << options.name
-                    << ": it is free when its holder has let go, or within its TTL\n";
+        context.out
+            << "requested the release of " << options.name
+            << ": it becomes free when the holder releases it, or within the holder's TTL\n";
     } else if (options.force) {
         context.out << "broke " << options.name << '\n';
     } else {
@@ -177,10 +178,11 @@ int release(const Context& context, const ReleaseOptions& options) {
 
 void add_release(CLI::App& group, Action& action) {
     auto options = std::make_shared<ReleaseOptions>();
-    auto* command = group.add_subcommand("release", "Release a lock, or leave its queue");
-    command->add_option("NAME", options->name, "The lock")->required();
-    command->add_option("--session", options->session, "The session that holds it or waits");
-    add_number(*command, "--token", options->token, "The fencing token it was granted with");
+    auto* command = group.add_subcommand("release", "Release a lock or leave its queue");
+    command->add_option("NAME", options->name, "Name of the lock")->required();
+    command->add_option("--session", options->session,
+                        "Session that holds the lock or waits for it");
+    add_number(*command, "--token", options->token, "Fencing token that the lock was granted with");
     command->callback([&action, options] {
         if (options->session.empty() && !options->token) {
             throw CLI::RequiredError("--session or --token");
@@ -192,15 +194,18 @@ void add_release(CLI::App& group, Action& action) {
 void add_break(CLI::App& group, Action& action) {
     auto options = std::make_shared<ReleaseOptions>();
     options->force = true;
-    auto* command = group.add_subcommand("break", "Take a lock from whoever holds it");
-    command->add_option("NAME", options->name, "The lock")->required();
-    command->add_option("--reason", options->reason, "Why; shown with the lock")->required();
+    auto* command =
+        group.add_subcommand("break", "Force the release of a lock that another client holds");
+    command->add_option("NAME", options->name, "Name of the lock")->required();
+    command->add_option("--reason", options->reason, "Reason to record with the lock")->required();
     command->add_option("--author", options->author,
-                        "Who does it (GAVEL_AUTHOR, else the login name)");
-    command->add_flag("--ask-first", options->asks_first,
-                      "End the holder's session gently: the lock stays until it lets go or lapses");
-    add_name(*command, "--session", options->session, "Only from this session");
-    add_number(*command, "--token", options->token, "Only from those with this fencing token");
+                        "Author to record (default: $GAVEL_AUTHOR, or the login name)");
+    command->add_flag(
+        "--ask-first", options->asks_first,
+        "Ask the holder to stop; the lock stays held until it is released or the session expires");
+    add_name(*command, "--session", options->session, "Break the lock only for this session");
+    add_number(*command, "--token", options->token,
+               "Break the lock only for holders with this fencing token");
     command->callback([&action, options] {
         action = [options](Context& context) { return release(context, *options); };
     });
@@ -209,20 +214,19 @@ void add_break(CLI::App& group, Action& action) {
 }  // namespace
 
 void add_locks_commands(CLI::App& app, Action& action) {
-    auto* group = app.add_subcommand("locks", "Look at locks, release or break one");
+    auto* group = app.add_subcommand("locks", "List, inspect, release and break locks");
     group->require_subcommand(1);
 
     auto prefix = std::make_shared<std::string>();
-    auto* ls = group->add_subcommand("ls", "List the locks");
-    ls->add_option("PREFIX", *prefix, "Default: all locks");
+    auto* ls = group->add_subcommand("ls", "List locks");
+    ls->add_option("PREFIX", *prefix, "Prefix of the lock names (default: all locks)");
     ls->callback([&action, prefix] {
         action = [prefix](Context& context) { return list_locks(context, *prefix); };
     });
 
     auto name = std::make_shared<std::string>();
-    auto* show_command =
-        group->add_subcommand("show", "Show who holds a lock and who waits for it");
-    show_command->add_option("NAME", *name, "The lock")->required();
+    auto* show_command = group->add_subcommand("show", "Show the holders and waiters of a lock");
+    show_command->add_option("NAME", *name, "Name of the lock")->required();
     show_command->callback([&action, name] {
         action = [name](Context& context) { return show_lock(context, *name); };
     });

@@ -1,4 +1,5 @@
 #include "cli/manual.h"
+#include "cli/help.h"
 
 #include <algorithm>
 #include <array>
@@ -17,101 +18,97 @@ struct Entry {
 };
 
 constexpr std::array exit_codes{
-    Entry{"0", "Done."},
+    Entry{"0", "Success."},
     Entry{"1",
-          "Of txn: a condition did not hold, so else was done. Of doctor: it found a problem. Of "
-          "restart: nothing was restarted. Of ready and member can-stop: no."},
-    Entry{"2", "Usage: an unknown command, a bad option."},
+          "txn: a condition was false, so the else branch ran. doctor: a problem was found. "
+          "restart: nothing was restarted. ready, member can-stop: the answer is no."},
+    Entry{"2", "Usage error, such as an unknown command or an invalid option."},
     Entry{"115 to 121",
-          "Only with --exit-codes distinct, in place of 125. 115: the request is not fit. 116: a "
-          "limit or quota is reached. 117: not allowed. 118: a write may have been done. 119: no "
-          "member could serve, and nothing was done. 120: a condition does not hold. 121: there is "
-          "no such thing."},
+          "Used instead of 125 with --exit-codes distinct. 115: invalid request. 116: limit or "
+          "quota reached. 117: permission denied. 118: the outcome of a write is unknown. 119: no "
+          "member was available, and nothing was changed. 120: conflict or failed precondition. "
+          "121: not found."},
     Entry{"122", "The lock was lost while the command ran, or before it was started."},
-    Entry{"123", "The lock is held by another (--no-wait)."},
-    Entry{"124",
-          "The time to wait has passed: for a lock, for a restarted member, or in gavel wait."},
+    Entry{"123", "The lock is held by another session (--no-wait)."},
+    Entry{"124", "Timed out waiting for a lock, for a restarted member, or in gavel wait."},
     Entry{
         "125",
-        "Any other error, of a server or in reaching one; a --dry-run of what would not be done."},
-    Entry{"126, 127", "The command cannot be executed; there is no such command."},
-    Entry{"128+n", "Ended by signal n, the tool while it waited or the command."},
-    Entry{"other", "The command's own, where one is run."},
+        "Any other server or connection error, or a --dry-run of a change that would be rejected."},
+    Entry{"126, 127", "The command to run is not executable (126) or was not found (127)."},
+    Entry{"128+n", "Signal n terminated the command, or terminated gavel while it was waiting."},
+    Entry{"other", "The exit code of the command that gavel ran."},
 };
 
 constexpr std::array environment{
     Entry{"GAVEL_ENDPOINTS",
-          "Where members listen, with commas between, unless --endpoint or --cluster is given. "
-          "Without any: the default of config.toml, else this machine's Unix socket, else "
-          "http://127.0.0.1:7400."},
+          "Comma-separated URLs of members, used unless --endpoint or --cluster is given. If no "
+          "endpoint is set, gavel uses the default cluster in config.toml, then the local Unix "
+          "socket, then http://127.0.0.1:7400."},
     Entry{"GAVEL_CLUSTER",
-          "A cluster of config.toml, unless --endpoint or --cluster is given. It goes without "
-          "GAVEL_ENDPOINTS."},
+          "Named cluster from config.toml, used unless --endpoint or --cluster is given. It cannot "
+          "be combined with GAVEL_ENDPOINTS."},
     Entry{"XDG_CONFIG_HOME, HOME",
-          "Where gavel/config.toml names clusters: in the first, else in .config of the second."},
+          "Named clusters are read from $XDG_CONFIG_HOME/gavel/config.toml, or else from "
+          "$HOME/.config/gavel/config.toml."},
     Entry{"GAVEL_CA, GAVEL_CERT, GAVEL_CERT_KEY",
-          "The files for https://, unless --ca, --cert and --cert-key are given. With any of them, "
-          "an endpoint without a scheme is https://, and so is the default one."},
-    Entry{"GAVEL_TOKEN_FILE",
-          "The file with the access token, unless --token-file is given. It is read again for each "
-          "request."},
+          "Defaults for --ca, --cert and --cert-key. If any of them is set, the default endpoint "
+          "and endpoints without a scheme use https://."},
+    Entry{"GAVEL_TOKEN_FILE", "Default for --token-file. The file is read again for each request."},
     Entry{"GAVEL_LOCK_NAME, GAVEL_LOCK_TOKEN",
-          "The lock that --guard is about; gavel lock sets them for the command that it runs."},
+          "The lock and fencing token that --guard uses. gavel lock sets them for the command that "
+          "it runs."},
     Entry{"GAVEL_AUTHOR",
-          "Who changes what is changed, unless --author is given. Without either: the user's name "
-          "and the host's. The cluster believes it."},
-    Entry{"GAVEL_EXIT_CODES", "plain or distinct, unless --exit-codes is given."},
-    Entry{"TRACEPARENT", "A W3C trace context, which goes with each request."},
-    Entry{"NO_COLOR", "If set and not empty, no colours (unless --color always)."},
-    Entry{"TERM", "If dumb, no colours either."},
-    Entry{"VISUAL, EDITOR", "What gavel edit starts; VISUAL is asked first, else vi."},
-    Entry{"TMPDIR", "Where gavel edit keeps the value while it is edited."},
+          "Default for --author. If neither is set, the user name and host name are recorded. The "
+          "cluster does not verify the author."},
+    Entry{"GAVEL_EXIT_CODES", "Default for --exit-codes: plain or distinct."},
+    Entry{"TRACEPARENT", "W3C trace context to send with each request."},
+    Entry{"NO_COLOR", "If set and not empty, disables colour unless --color always is given."},
+    Entry{"TERM", "The value dumb also disables colour."},
+    Entry{"VISUAL, EDITOR",
+          "The editor for gavel edit. VISUAL takes precedence; the default is vi."},
+    Entry{"TMPDIR", "Directory for the temporary file of gavel edit."},
 };
 
 // What more there is to say of a command than its options do.
 constexpr std::array notes{
-    Entry{
-        "lock",
-        "Makes a session, waits for the lock in its queue, runs the command and undoes all of it "
-        "afterwards. The command finds GAVEL_LOCK_NAME, GAVEL_LOCK_TOKEN (the fencing token) and "
-        "GAVEL_SESSION in its environment. Keep-alives are sent every third of the TTL; when none "
-        "was confirmed for half of it a message says that the lock is in jeopardy; when none was "
-        "confirmed for three quarters of it the command gets TERM, at nine tenths KILL, so "
-        "that it is gone before another can be granted the lock. What must never happen twice has "
-        "to check the token where it happens."},
+    Entry{"lock",
+          "Creates a session, waits in the lock's queue and runs the command, then releases the "
+          "lock and ends the session. Keep-alives are sent every third of the TTL. If none is "
+          "confirmed for half of the TTL, gavel prints a warning. The command receives SIGTERM at "
+          "three quarters of the TTL and SIGKILL at nine tenths, so that it has exited before "
+          "another client can acquire the lock. To rule out concurrent writes completely, the "
+          "protected resource must check the fencing token."},
     Entry{"restart",
-          "Takes the lock gavel/restart through the one endpoint, waits until all other voters are "
-          "in touch and have this member's state, runs the command, and keeps the lock until the "
-          "member is back. A lone member restarts at once. If a member is not back in time, those "
-          "that wait give up. gaveld-restart(8) uses it."},
-    Entry{
-        "watch",
-        "A stream that breaks is resumed at the next endpoint; nothing is shown twice and nothing "
-        "left out. With --exec a command is run for each change instead of printing it, never "
-        "two at once; one that fails ends the watch."},
+          "Acquires the lock gavel/restart through the given endpoint, waits until all other "
+          "voters are connected and have this member's state, runs the command, and holds the lock "
+          "until the member is ready again. A single-member cluster restarts immediately. If a "
+          "member does not come back in time, the waiting members cancel their restarts. "
+          "gaveld-restart(8) uses this command."},
+    Entry{"watch",
+          "If the connection breaks, the watch resumes at the next endpoint without repeating or "
+          "skipping events. With --exec, gavel runs a command for each change instead of printing "
+          "it. The commands run one at a time, and the watch stops if one fails."},
     Entry{"txn",
-          "If all conditions in \"if\" hold, what stands in \"then\" is done, else what stands in "
-          "\"else\": all of it at one revision, or nothing. The exit code is 0 when then was done "
-          "and 1 when else was."},
+          "If all conditions in \"if\" are true, the operations in \"then\" run; otherwise those "
+          "in \"else\" run. The operations are applied atomically at one revision. The exit code "
+          "is 0 for \"then\" and 1 for \"else\"."},
     Entry{"edit",
-          "Fetches the value into a file that nobody else can read, starts the editor, and puts "
-          "what it left only if the key has not been changed meanwhile. When that fails the file "
-          "is kept, and its name is said. What is said to be JSON must be JSON."},
+          "Copies the value to a private temporary file, starts the editor, and stores the result "
+          "only if the key has not been modified in the meantime. If the write fails, gavel keeps "
+          "the file and prints its name. A value with a JSON content type must be valid JSON."},
     Entry{"doctor",
-          "Asks every endpoint and every member that these name. Each finding has a level, what is "
-          "wrong, and what to do about it. The exit code is 0 when none of them is a problem, for "
-          "warnings and notes break nothing, 1 when one is, and 125 when no member answers."},
+          "Queries every endpoint and every member that the endpoints list. Each finding has a "
+          "level, a description and advice. Warnings and notes do not count as problems."},
     Entry{"backup",
-          "Fetches a consistent copy of the whole state from one member, compares it with its "
-          "digest, and only then gives the file its name. gaveld recover makes a new cluster from "
-          "it."},
+          "Downloads a consistent copy of the whole state from one member. The file gets its final "
+          "name only after its digest has been verified."},
     Entry{"cert",
-          "Works on files, and asks no cluster. Members and clients have a CA each, so that no "
-          "client's certificate passes for a member's. Only the owner may read the files, and no "
-          "key is ever replaced."},
+          "Works on local files and does not contact a cluster. Members and clients have separate "
+          "CAs, so a client certificate cannot be used as a member certificate. The files are "
+          "readable only by their owner, and private keys are never overwritten."},
     Entry{"playground",
-          "Runs gaveld, the one beside gavel or on PATH, in the foreground. Everything is removed "
-          "when it ends."},
+          "Runs in the foreground and uses the gaveld in the same directory as gavel, or else the "
+          "one on PATH. All data is deleted on exit."},
 };
 
 std::string_view note_on(std::string_view path) {
@@ -139,13 +136,6 @@ ManualPage begin_page(const std::string& name, const std::string& summary) {
                        .summary = lower_first(summary)});
 }
 
-std::string term_of(const Parameter& parameter) {
-    if (parameter.is_positional()) return parameter.value;
-    std::string term;
-    for (const auto& flag : parameter.flags) term += (term.empty() ? "" : ", ") + flag;
-    return term + (parameter.value.empty() ? "" : " " + parameter.value);
-}
-
 void write_parameters(ManualPage& page, const CommandNode& command, bool with_help) {
     for (const auto* list : {&command.arguments, &command.options}) {
         for (const auto& parameter : *list) {
@@ -157,7 +147,7 @@ void write_parameters(ManualPage& page, const CommandNode& command, bool with_he
                 for (const auto& choice : parameter.choices) text += " " + choice;
                 text += ".";
             }
-            page.item(term_of(parameter), text);
+            page.item(parameter.term(), text);
         }
     }
 }
@@ -167,6 +157,10 @@ void write_command(ManualPage& page, const CommandNode& command) {
     if (const auto note = note_on(command.path); !note.empty()) page.paragraph(note);
     if (!command.footer.empty()) page.lines(command.footer);
     write_parameters(page, command, false);
+    if (const auto examples = examples_of(command.path); !examples.empty()) {
+        page.paragraph("Examples:");
+        page.lines(examples);
+    }
 }
 
 void write_synopsis(ManualPage& page, const CommandNode& command) {
@@ -186,32 +180,32 @@ NamedPage page_on(const CommandNode& command) {
         write_command(page, nested);
     }
     page.section("SEE ALSO");
-    page.paragraph(
-        "gavel(1) for the options of every command, for the environment and the exit "
-        "codes; gaveld(8).");
+    page.paragraph("gavel(1) for global options, environment variables and exit codes; gaveld(8).");
     return {name + ".1", page.text()};
 }
 
 NamedPage page_on_all(const CommandNode& tree) {
-    auto page = begin_page("gavel", "locks and configuration, kept by a cluster of gaveld");
+    auto page =
+        begin_page("gavel", "command-line client for the Gavel lock and configuration service");
     page.section("SYNOPSIS");
     page.command("gavel [OPTION...] COMMAND [ARGUMENT...]");
     page.section("DESCRIPTION");
     page.paragraph(
-        "gavel is a client of gaveld's HTTP API and of nothing else. Any member answers anything, "
-        "so "
-        "one endpoint is enough; with several, the next is tried when one refuses the connection, "
-        "breaks it, is silent, or has no leader to ask. Data goes to standard output, messages to "
-        "standard error. An error is one line with the server's code, the detail, and the id of "
-        "the "
-        "request to look for in the server's log.");
+        "gavel is a client for the HTTP API of gaveld. Any member can serve any request, so one "
+        "endpoint is enough. With several endpoints, gavel tries the next one if a member refuses "
+        "or drops the connection, does not respond, or has no leader. Data goes to standard output "
+        "and messages to standard error. A server error is printed as one line with the error "
+        "code, the details and the request ID, which you can search for in the server's log.");
     page.section("COMMANDS");
     for (const auto& command : tree.commands) {
         page.item("gavel-" + command.name() + "(1)", sentence(command.help));
     }
     page.section("OPTIONS");
-    page.paragraph("Of every command, before or behind it.");
+    page.paragraph(
+        "These options apply to every command and can be given before or after its name.");
     write_parameters(page, tree, true);
+    page.section("EXAMPLES");
+    page.lines(examples_of(tree.path));
     page.section("EXIT STATUS");
     for (const auto& [code, text] : exit_codes) page.item(code, text);
     page.section("ENVIRONMENT");

@@ -13,6 +13,7 @@
 #include "cli/commands.h"
 #include "cli/endpoint.h"
 #include "cli/exit_code.h"
+#include "cli/hints.h"
 #include "cli/options.h"
 #include "cli/render.h"
 #include "cli/text.h"
@@ -67,7 +68,7 @@ bool is_true(const json& object, const char* member) {
 }
 
 std::string role_of(const json& member) {
-    return text_of(member, "role") + (is_true(member, "wants_vote") ? ", to vote" : "");
+    return text_of(member, "role") + (is_true(member, "wants_vote") ? ", promotion pending" : "");
 }
 
 // "member 4 (n4)"
@@ -82,12 +83,11 @@ int list_members(const Context& context) {
     const auto answer = call_json(client, {.target = "/v1/members"});
     if (!answer) return context.fail(answer.error());
     const std::string leader = text_of(*answer, "leader_id");
-    const Column role{"ROLE",
-                      [&leader](const json& member) {
+    const Column role{"ROLE", [&leader](const json& member) {
                           const bool leads = text_of(member, "member_id") == leader;
-                          return role_of(member) + (leads ? ", leader" : "");
-                      },
-                      tone_of_role};
+                          return leads ? Cell(role_of(member) + ", leader", Tone::good)
+                                       : Cell(role_of(member));
+                      }};
     print_list(context, answer->value("members", json::array()),
                {column("MEMBER", "member_id"), column("NAME", "name"), role,
                 column("CLIENTS", "client_address"), column("PEERS", "peer_address"),
@@ -101,12 +101,16 @@ int list_members(const Context& context) {
         const auto present = parse_address(text_of(member, "peer_address"));
         if (!address || !present || *address == *present) continue;
         context.err << text_of(member, "name") << " is recorded at " << recorded
-                    << "; gavel member update records the new address\n";
+                    << "; to record its new address, run: "
+                    << suggested_command(context,
+                                         {"member", "update", text_of(member, "member_id"),
+                                          "--peer-address", text_of(member, "peer_address")})
+                    << '\n';
     }
     for (const auto& epoch : answer->value("pending", json::array())) {
         const std::string learners = joined(epoch, "learners");
-        context.out << "epoch " << text_of(epoch, "epoch") << " governs from slot "
-                    << text_of(epoch, "from_slot") << " on: voters " << joined(epoch, "voters")
+        context.out << "epoch " << text_of(epoch, "epoch") << " takes effect at slot "
+                    << text_of(epoch, "from_slot") << ": voters " << joined(epoch, "voters")
                     << (learners.empty() ? "" : "; learners " + learners) << '\n';
     }
     return exit_success;
@@ -119,7 +123,7 @@ void print_plan(const Context& context, const json& plan) {
     const std::string verdict = text_of(plan, "verdict");
     const Tone tone = verdict == "safe" ? Tone::good : tone_of_level(verdict);
     context.out << painted(verdict, tone, context.color) << ": epoch " << text_of(plan, "epoch")
-                << ", from slot " << text_of(plan, "from_slot") << " on at the earliest\n\n";
+                << ", effective at slot " << text_of(plan, "from_slot") << " at the earliest\n\n";
     Table sets({"", "VOTERS", "LIVE", "QUORUM", "FAULTS TOLERATED"});
     for (const char* name : {"before", "after"}) {
         const json set = side(name);
@@ -194,11 +198,12 @@ std::string all_called(const json& answer, const char* list) {
 Failure unsettled(const json& answer, const Terms& terms) {
     const std::string behind = all_called(answer, "behind");
     const std::string needed = all_called(answer, "still_needed");
-    return {.code = "not-settled",
-            .detail = "the change is decided, but the new voters cannot go on alone yet" +
-                      (behind.empty() ? "" : "; behind: " + behind) + "; keep " +
-                      (needed.empty() ? "all members" : needed) +
-                      " running, and repeat the command" + (terms.epoch ? " without --epoch" : "")};
+    return {
+        .code = "not-settled",
+        .detail = "the change is committed, but the new voters cannot operate on their own yet" +
+                  (behind.empty() ? "" : "; lagging: " + behind) + "; keep " +
+                  (needed.empty() ? "all members" : needed) + " running and retry the command" +
+                  (terms.epoch ? " without --epoch" : "")};
 }
 
 int show_change(const Context& context, const Result<json, Failure>& answer, const Terms& terms,
@@ -211,7 +216,7 @@ int show_change(const Context& context, const Result<json, Failure>& answer, con
     } else if (context.format != Format::table) {
         print_json(context, *answer);
     } else if (governs) {
-        context.out << done << ": epoch " << text_of(*answer, "epoch") << " governs\n";
+        context.out << done << ": epoch " << text_of(*answer, "epoch") << " is in effect\n";
     }
     return governs ? exit_success : context.fail(unsettled(*answer, terms));
 }
@@ -233,7 +238,7 @@ int add(const Context& context, const Newcomer& newcomer, const Terms& terms) {
         print_json(context, *answer);
     } else {
         context.out << "added " << member_called(*answer) << ": " << role_of(*answer)
-                    << ", from slot " << text_of(*answer, "from_slot") << " on\n";
+                    << ", effective at slot " << text_of(*answer, "from_slot") << "\n";
     }
     return exit_success;
 }
@@ -267,7 +272,7 @@ Result<std::vector<Named>, Failure> resolve(Client& client, const std::vector<st
         named.push_back(find(members, text));
         if (!named.back().id.empty()) continue;
         if (text.find_first_not_of("0123456789") != std::string::npos) {
-            return Failure{.code = "member-not-found", .detail = "no member is called " + text};
+            return Failure{.code = "member-not-found", .detail = "no member is named " + text};
         }
         // JSON takes no leading zeros.
         const std::string id = text.substr(
@@ -288,18 +293,19 @@ int change_one(const Context& context, const std::string& text, const Call& call
     complete.target = "/v1/members/" + percent_encode(named->at(0).id) + call.target;
     const auto answer = ask_for_change(context, client, std::move(complete), terms);
     if (!answer && answer.error().code == "method-not-allowed") {
-        return context.fail(Failure{.code = "needs-level",
-                                    .detail =
-                                        "the member that was asked runs an older gaveld: upgrade "
-                                        "all members, then run gavel upgrade"});
+        return context.fail(
+            Failure{.code = "needs-level",
+                    .detail = "the member runs an older version of gaveld that does not support "
+                              "this change; upgrade all members, then run 'gavel upgrade'"});
     }
     // The member that told the names may have been behind.
     const Named other =
         answer && removes ? find(answer->value("members", json::array()), text) : Named{};
     if (!other.id.empty() && other.id != named->at(0).id) {
-        return context.fail({.code = "epoch-mismatch",
-                             .detail = named->at(0).called + " is removed, but " + other.called +
-                                       " has that name now; to remove it, give its id"});
+        return context.fail(
+            {.code = "epoch-mismatch",
+             .detail = named->at(0).called + " has been removed, but " + other.called +
+                       " now has the same name; to remove that member too, specify its ID"});
     }
     return show_change(context, answer, terms, verb + ' ' + named->at(0).called);
 }
@@ -316,7 +322,7 @@ int replace(const Context& context, const std::vector<std::string>& texts, const
     }
     const Call call{.method = "PUT", .target = "/v1/members", .body = "{\"voters\":[" + ids + "]}"};
     return show_change(context, ask_for_change(context, client, call, terms), terms,
-                       "made " + shown + " the voters");
+                       "set the voters to " + shown);
 }
 
 int transfer(const Context& context, const std::string& text, bool force) {
@@ -330,7 +336,8 @@ int transfer(const Context& context, const std::string& text, bool force) {
         const auto& digits = named->at(0).id;
         const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), id);
         if (error != std::errc{} || id == 0) {
-            return context.fail({.code = "member-not-found", .detail = "no member is " + digits});
+            return context.fail(
+                {.code = "member-not-found", .detail = "no member has the ID " + digits});
         }
         body["member_id"] = id;
         who = named->at(0).called;
@@ -353,34 +360,38 @@ int transfer(const Context& context, const std::string& text, bool force) {
     } else if (context.format != Format::table) {
         print_json(context, *answer);
     } else {
-        context.out << (who.empty() ? "member " + leader : who) << " leads\n";
+        context.out << (who.empty() ? "member " + leader : who) << " is now the leader\n";
     }
     return exit_success;
 }
 
 std::string not_empty(const std::string& text) {
-    return text.empty() ? "a member is named by its id or its name" : "";
+    return text.empty() ? "expected a member ID or name, but got an empty value" : "";
 }
 
 void add_terms(CLI::App& command, Terms& terms) {
-    command.add_flag("--dry-run", terms.dry_run, "Show what it would do, and do nothing");
-    command.add_flag("--force", terms.force, "Do it even where that is unsafe");
-    add_number(command, "--epoch", terms.epoch, "Only if this is still the newest epoch", 1);
+    command.add_flag("--dry-run", terms.dry_run, "Show the plan without changing anything");
+    command.add_flag("--force", terms.force, "Apply the change even if it is unsafe");
+    add_number(command, "--epoch", terms.epoch,
+               "Apply the change only if this is still the latest membership epoch", 1);
     add_note_options(command, terms.note);
 }
 
 void add_add(CLI::App& group, Action& action) {
     auto newcomer = std::make_shared<Newcomer>();
     auto terms = std::make_shared<Terms>();
-    auto* command = group.add_subcommand("add", "Add a member, as a learner");
-    command->add_option("NAME", newcomer->name, "Its name")->required();
+    auto* command = group.add_subcommand("add", "Add a member as a learner");
+    command->add_option("NAME", newcomer->name, "Name of the new member")->required();
     command
         ->add_option("--peer-address", newcomer->peer_address,
-                     "HOST:PORT, where the members reach it")
+                     "Address at which other members reach this member")
+        ->type_name("HOST:PORT")
         ->required();
-    command->add_option("--client-address", newcomer->client_address,
-                        "Where clients will reach it; only checked");
-    command->add_flag("--voter", newcomer->voter, "Give it a vote once it has caught up");
+    command->add_option(
+        "--client-address", newcomer->client_address,
+        "Address at which clients will reach this member; validated but not stored");
+    command->add_flag("--voter", newcomer->voter,
+                      "Promote the member to a voter once it has caught up");
     add_terms(*command, *terms);
     command->callback([&action, newcomer, terms] {
         action = [newcomer, terms](Context& context) { return add(context, *newcomer, *terms); };
@@ -392,7 +403,7 @@ void add_change(CLI::App& group, Action& action, const std::string& name, const 
     auto member = std::make_shared<std::string>();
     auto terms = std::make_shared<Terms>();
     auto* command = group.add_subcommand(name, help);
-    command->add_option("MEMBER", *member, "Its id or its name")->required()->check(not_empty);
+    command->add_option("MEMBER", *member, "Member ID or name")->required()->check(not_empty);
     add_terms(*command, *terms);
     command->callback([&action, member, terms, call, verb] {
         action = [member, terms, call, verb](Context& context) {
@@ -405,10 +416,11 @@ void add_update(CLI::App& group, Action& action) {
     auto member = std::make_shared<std::string>();
     auto address = std::make_shared<std::string>();
     auto terms = std::make_shared<Terms>();
-    auto* command =
-        group.add_subcommand("update", "Change the address that is recorded of a member");
-    command->add_option("MEMBER", *member, "Its id or its name")->required()->check(not_empty);
-    command->add_option("--peer-address", *address, "HOST:PORT, where the members reach it")
+    auto* command = group.add_subcommand("update", "Change the recorded peer address of a member");
+    command->add_option("MEMBER", *member, "Member ID or name")->required()->check(not_empty);
+    command
+        ->add_option("--peer-address", *address, "Address at which other members reach this member")
+        ->type_name("HOST:PORT")
         ->required();
     add_terms(*command, *terms);
     command->callback([&action, member, address, terms] {
@@ -425,9 +437,11 @@ void add_replace(CLI::App& group, Action& action) {
     auto lists = std::make_shared<std::vector<std::string>>();
     auto voters = std::make_shared<std::vector<std::string>>();
     auto terms = std::make_shared<Terms>();
-    auto* command =
-        group.add_subcommand("replace", "Make these the voters; other voters are removed");
-    command->add_option("MEMBERS", *lists, "Their ids or names: 1,2,4")
+    auto* command = group.add_subcommand(
+        "replace", "Replace the set of voters; voters that are not listed are removed");
+    command
+        ->add_option("MEMBERS", *lists,
+                     "Comma-separated IDs or names of the new voters, such as 1,2,4")
         ->required()
         ->each([voters](const std::string& list) {
             // CLI11's own splitting drops an empty piece, and with it a voter: "$A,$UNSET,$C".
@@ -447,12 +461,13 @@ void add_replace(CLI::App& group, Action& action) {
 void add_transfer(CLI::App& group, Action& action) {
     auto member = std::make_shared<std::string>();
     auto force = std::make_shared<bool>(false);
-    auto* command = group.add_subcommand("transfer", "Let another voter lead");
+    auto* command = group.add_subcommand("transfer", "Transfer leadership to another voter");
     command
         ->add_option("MEMBER", *member,
-                     "Its id or its name (the one that is furthest among the others)")
+                     "ID or name of the new leader (default: the most up-to-date other voter)")
         ->check(not_empty);
-    command->add_flag("--force", *force, "Even to one that is away or has not caught up");
+    command->add_flag("--force", *force,
+                      "Transfer even if the voter is unreachable or has not caught up");
     command->callback([&action, member, force] {
         action = [member, force](Context& context) { return transfer(context, *member, *force); };
     });
@@ -461,21 +476,28 @@ void add_transfer(CLI::App& group, Action& action) {
 }  // namespace
 
 void add_member_commands(CLI::App& app, Action& action) {
-    auto* group = app.add_subcommand("member", "Look at the members of the cluster, change them");
+    auto* group = app.add_subcommand("member", "List, add and remove cluster members");
     group->require_subcommand(1);
-    group->add_subcommand("ls", "List the members")->callback([&action] { action = list_members; });
+    group->add_subcommand("ls", "List the members")
+        ->footer(
+            "Columns:\n"
+            "  CLIENTS, PEERS  Addresses at which clients and other members reach the member\n"
+            "  APPLIED         Last slot of the log that the member has applied\n"
+            "  LAG             Number of slots by which the member is behind\n"
+            "  LAST CONTACT    Time since the last message from the member")
+        ->callback([&action] { action = list_members; });
     add_add(*group, action);
     add_invite_command(*group, action);
-    add_change(*group, action, "promote", "Give a learner that has caught up a vote",
+    add_change(*group, action, "promote", "Promote a learner that has caught up to a voter",
                {.method = "POST", .target = "/promote"}, "promoted");
-    add_change(*group, action, "demote", "Make a voter a learner",
+    add_change(*group, action, "demote", "Demote a voter to a learner",
                {.method = "POST", .target = "/demote"}, "demoted");
     add_change(*group, action, "rm", "Remove a member", {.method = "DELETE"}, "removed");
     add_replace(*group, action);
     add_update(*group, action);
     add_can_stop_command(*group, action);
 
-    auto* leader = app.add_subcommand("leader", "Choose who leads the cluster");
+    auto* leader = app.add_subcommand("leader", "Transfer leadership");
     leader->require_subcommand(1);
     add_transfer(*leader, action);
 }

@@ -29,8 +29,9 @@ constexpr std::size_t shown_characters_max = 64;
 Complaint complaint_of(const std::string& file, const toml::parse_error& error) {
     const std::string what(error.description());
     const bool lacks_quotes = what.ends_with("could not determine value type");
-    return {file + ':' + std::to_string(error.source().begin.line) + ": " +
-            (lacks_quotes ? "a text stands in plain quotes, as \"this\"" : what)};
+    return {
+        file + ':' + std::to_string(error.source().begin.line) + ": " +
+        (lacks_quotes ? "invalid value; strings need straight quotes, such as \"this\"" : what)};
 }
 
 // Turns the parsed file into clusters. Each complaint names the line.
@@ -43,10 +44,10 @@ public:
         if (auto wrong = find_unknown(all, {"default", "clusters"})) return *std::move(wrong);
         NamedClusters found;
         if (const toml::node* clusters = all.get("clusters")) {
-            if (!clusters->is_table()) return at(*clusters, "write [clusters.NAME]");
+            if (!clusters->is_table()) return at(*clusters, "expected a [clusters.NAME] table");
             for (const auto& [name, node] : *clusters->as_table()) {
                 if (!is_cluster_name(name.str())) {
-                    return at(node, "a cluster's name is 1 to 63 of letters, digits, '-' and '_'");
+                    return at(node, "a cluster name must be 1 to 63 letters, digits, '-' or '_'");
                 }
                 auto cluster = read_cluster(node);
                 if (!cluster) return cluster.error();
@@ -60,7 +61,7 @@ public:
         if (const toml::node* name = all.get("default")) {
             found.default_name = name->value_or(std::string());
             if (!found.by_name.contains(found.default_name)) {
-                return at(*name, "default names no cluster of this file");
+                return at(*name, "default must name a cluster that is defined in this file");
             }
         }
         return found;
@@ -77,9 +78,10 @@ private:
             if (std::ranges::count(known, key.str()) > 0) continue;
             const std::string name = shorten(key.str(), shown_characters_max);
             // TOML puts a line that is added at the end into the last table.
-            if (name == "default") return at(node, "default belongs before the first [clusters.…]");
+            if (name == "default")
+                return at(node, "default must come before the first [clusters.NAME] table");
             const std::string near = nearest(lower(name), known);
-            return at(node, "'" + name + "' is not known here" +
+            return at(node, "'" + name + "' is not a valid setting here" +
                                 (near.empty() ? "" : "; did you mean '" + near + "'?"));
         }
         return std::nullopt;
@@ -87,7 +89,7 @@ private:
 
     Result<NamedCluster, Complaint> read_cluster(const toml::node& node) const {
         const toml::table* table = node.as_table();
-        if (table == nullptr) return at(node, "write [clusters.NAME]");
+        if (table == nullptr) return at(node, "expected a [clusters.NAME] table");
         if (auto wrong =
                 find_unknown(*table, {"endpoints", "ca", "cert", "cert-key", "token-file"})) {
             return *std::move(wrong);
@@ -100,10 +102,10 @@ private:
             const toml::node* given = table->get(key);
             if (given == nullptr) continue;
             *path = path_of(given->value_or(std::string()));
-            if (path->empty()) return at(*given, std::string(key) + " is the name of a file");
+            if (path->empty()) return at(*given, std::string(key) + " must be a file name");
         }
         if (cluster.tls.certificate.empty() && !cluster.tls.key.empty()) {
-            return at(node, "cert-key needs cert");
+            return at(node, "cert-key requires cert");
         }
         const toml::node* listed = table->get("endpoints");
         if (listed == nullptr) return at(node, "this cluster has no endpoints");
@@ -122,7 +124,8 @@ private:
         std::vector<std::string> endpoints;
         for (const toml::node* text : texts) {
             const auto entries = split_endpoints(text->value_or(std::string()));
-            if (entries.empty()) return at(*text, "endpoints is a list of one text or more");
+            if (entries.empty())
+                return at(*text, "endpoints must be a string or a non-empty list of strings");
             for (const std::string& each : entries) {
                 if (const auto read = parse_endpoint(each); !read)
                     return at(*text, read.error().text);
@@ -177,14 +180,14 @@ std::optional<Complaint> add_named_cluster(const std::string& file, const std::s
          << name << "]\n"
          << table << '\n';
     if (text.view().size() > file_bytes_max || std::ranges::count(text.view(), '.') > dots_max) {
-        return Complaint{file + " has no room for another cluster"};
+        return Complaint{file + " is too large to add another cluster"};
     }
     // A file that has all clusters in one inline table takes no further one.
     try {
         if (auto read = ClustersReader(file, home).read(toml::parse(text.str())); !read)
             return read.error();
     } catch (const toml::parse_error&) {
-        return Complaint{"cannot add [clusters." + name + "] to " + file + ": add it by hand"};
+        return Complaint{"cannot add [clusters." + name + "] to " + file + "; add it manually"};
     }
     auto written = AtomicFile::make(file);
     if (!written) return written.error();
@@ -206,17 +209,18 @@ Result<NamedClusters, Complaint> read_named_clusters(const std::string& file,
         if (!has_folder || is_missing) return NamedClusters{.absence = absence.message()};
         return Complaint{"cannot read " + file + ": " + absence.message()};
     }
-    if (!fs::is_regular_file(file, unknown)) return Complaint{file + " is no regular file"};
+    if (!fs::is_regular_file(file, unknown)) return Complaint{file + " is not a regular file"};
     if (fs::file_size(file, unknown) > file_bytes_max) {
-        return Complaint{file + " has more than " + size_text(file_bytes_max)};
+        return Complaint{file + " is larger than " + size_text(file_bytes_max)};
     }
     Complaint complaint;
     const auto bytes = read_input(file, complaint);
     if (!bytes) return complaint;
     const auto text = tls::as_utf8(*bytes);
-    if (!text) return Complaint{file + " is neither UTF-8 nor UTF-16: save it as UTF-8"};
+    if (!text) return Complaint{file + " is neither UTF-8 nor UTF-16; save it as UTF-8"};
     if (std::ranges::count(*text, '.') > dots_max) {
-        return Complaint{file + " has more than " + std::to_string(dots_max) + " dots"};
+        return Complaint{file + " is too complex: it contains more than " +
+                         std::to_string(dots_max) + " dots"};
     }
     try {
         return ClustersReader(file, home).read(toml::parse(*text));

@@ -39,8 +39,8 @@ CLI::Option* add_number(CLI::App& app, const std::string& flags,
         const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
         const bool whole = error == std::errc{} && end == text.data() + text.size();
         if (!whole || value < at_least || value > number_max) {
-            throw CLI::ValidationError(flags, "'" + text + "' is not a whole number from " +
-                                                  std::to_string(at_least) + " on, below 2^53");
+            throw CLI::ValidationError(flags, "'" + text + "' is not an integer from " +
+                                                  std::to_string(at_least) + " to 2^53 - 1");
         }
         number = value;
     };
@@ -50,7 +50,7 @@ CLI::Option* add_number(CLI::App& app, const std::string& flags,
 CLI::Option* add_name(CLI::App& app, const std::string& flags, std::string& name,
                       const std::string& help) {
     return app.add_option(flags, name, help)->check([](const std::string& text) {
-        return std::string(text.empty() ? "is empty" : "");
+        return std::string(text.empty() ? "must not be empty" : "");
     });
 }
 
@@ -61,7 +61,8 @@ CLI::Option* add_choice(CLI::App& app, const std::string& flags,
     for (const auto& name : names) list += (list.empty() ? "" : "|") + name;
     const auto read = [names, chosen, list](const std::string& text) {
         const auto found = std::find(names.begin(), names.end(), text);
-        if (found == names.end()) throw CLI::ValidationError("'" + text + "' is none of " + list);
+        if (found == names.end())
+            throw CLI::ValidationError("'" + text + "' is not one of " + list);
         chosen(static_cast<std::size_t>(found - names.begin()));
     };
     return app.add_option_function<std::string>(flags, read, help)->type_name(list);

@@ -11,7 +11,7 @@ template <class T>
 Result<T, Complaint> read_pem_file(const std::string& file,
                                    Result<T, ConfigError> (*read)(std::string_view)) {
     // A complaint would print it, and it may be a key.
-    if (tls::holds_pem(file)) return Complaint{"give the name of a file, not its content"};
+    if (tls::holds_pem(file)) return Complaint{"expected a file name, not PEM data"};
     Complaint complaint;
     const auto bytes = read_input(file, complaint);
     if (!bytes) return complaint;

@@ -104,8 +104,10 @@ public:
 
     int run(int count) {
         if (directory_.path().empty() || !choose(count)) {
-            return context_.fail(std::string("cannot make room for a cluster: ") +
-                                 ::strerror(errno));
+            return context_.fail(
+                std::string(
+                    "cannot create a temporary directory or find free ports for the cluster: ") +
+                ::strerror(errno));
         }
         for (auto& member : members_) {
             if (const int code = start(member)) return code;
@@ -195,7 +197,7 @@ private:
                 if (const auto signal = next_signal(look_again)) return exit_by_signal(*signal);
                 if (!report_ended()) return exit_error;
                 if (Clock::now() > deadline) {
-                    return context_.fail(member.name + " did not get ready; its last words: " +
+                    return context_.fail(member.name + " did not become ready; last log line: " +
                                          last_line(member.log));
                 }
             }
@@ -224,7 +226,7 @@ private:
         table.print(context_);
         context_.out << "\nexport GAVEL_ENDPOINTS=" << endpoints << std::endl;
         context_.say("data and logs are in " + directory_.path().string() +
-                     " and go with this process; stop it with ^C");
+                     " and are deleted on exit; press Ctrl-C to stop");
     }
 
     // Until a signal comes, or nobody is left.
@@ -236,7 +238,7 @@ private:
                 return member.process.has_value();
             });
             if (!any) {
-                return context_.fail("no member is left");
+                return context_.fail("all members have exited");
             }
         }
     }
@@ -261,10 +263,10 @@ private:
             const std::string who =
                 member.name + " (pid " + std::to_string(member.process->pid()) + ")";
             if (*code > 128) {
-                context_.fail(who + " was ended by signal " + std::to_string(*code - 128));
+                context_.fail(who + " was terminated by signal " + std::to_string(*code - 128));
             } else {
-                context_.fail(who + " exited with " + std::to_string(*code) +
-                              "; its last words: " + last_line(member.log));
+                context_.fail(who + " exited with code " + std::to_string(*code) +
+                              "; last log line: " + last_line(member.log));
             }
             member.process.reset();
         }

@@ -109,21 +109,23 @@ int remove_quota(const Context& context, const QuotaOptions& options) {
 
 void add_set(CLI::App& group, Action& action) {
     auto options = std::make_shared<QuotaOptions>();
-    auto* command = group.add_subcommand("set", "Set a quota, in place of the one there was");
-    command->add_option("PREFIX", options->prefix, "Of the keys with it; default: of everything");
+    auto* command = group.add_subcommand("set", "Create or replace a quota");
+    command->add_option("PREFIX", options->prefix, "Key prefix (default: the whole cluster)");
     command
         ->add_option_function<std::string>(
             "--bytes",
             [options](const std::string& text) {
                 options->bytes = parse_size(text);
                 if (!options->bytes) {
-                    throw CLI::ValidationError("--bytes", "'" + text + "' is no size, as 64MiB is");
+                    throw CLI::ValidationError(
+                        "--bytes", "'" + text + "' is not a valid size; use a value such as 64MiB");
                 }
             },
-            "Of keys and values together, as 64MiB")
+            "Maximum total size of keys and values, such as 64MiB")
         ->type_name("SIZE");
-    add_number(*command, "--keys", options->keys, "How many keys");
-    add_number(*command, "--sessions", options->sessions, "How many sessions; not with a prefix");
+    add_number(*command, "--keys", options->keys, "Maximum number of keys");
+    add_number(*command, "--sessions", options->sessions,
+               "Maximum number of sessions; not allowed with a prefix");
     command->callback([&action, options] {
         if (!options->bytes && !options->keys && !options->sessions) {
             throw CLI::RequiredError("--bytes, --keys or --sessions");
@@ -135,16 +137,16 @@ void add_set(CLI::App& group, Action& action) {
 }  // namespace
 
 void add_quota_commands(CLI::App& app, Action& action) {
-    auto* group = app.add_subcommand("quota", "Look at quotas, set them");
+    auto* group = app.add_subcommand("quota", "Manage quotas on size, keys and sessions");
     group->require_subcommand(1);
-    group->add_subcommand("ls", "List the quotas and what is in use")->callback([&action] {
+    group->add_subcommand("ls", "List quotas and their usage")->callback([&action] {
         action = list_quotas;
     });
     add_set(*group, action);
 
     auto options = std::make_shared<QuotaOptions>();
     auto* rm = group->add_subcommand("rm", "Remove a quota");
-    rm->add_option("PREFIX", options->prefix, "Of the keys with it; default: of everything");
+    rm->add_option("PREFIX", options->prefix, "Key prefix (default: the whole cluster)");
     rm->callback([&action, options] {
         action = [options](Context& context) { return remove_quota(context, *options); };
     });

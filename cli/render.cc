@@ -83,9 +83,8 @@ void ListPrinter::add(const nlohmann::json& items) {
         std::vector<Cell> cells;
         cells.reserve(columns_.size());
         for (const auto& column : columns_) {
-            std::string text = column.cell(item);
-            const Tone tone = column.tone ? column.tone(text) : Tone::plain;
-            cells.emplace_back(std::move(text), tone);
+            Cell& cell = cells.emplace_back(column.cell(item));
+            if (column.tone) cell.tone = column.tone(cell.text);
         }
         table_.add(std::move(cells));
     }

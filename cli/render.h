@@ -37,8 +37,8 @@ private:
 
 struct Column {
     std::string heading;
-    std::function<std::string(const nlohmann::json&)> cell;
-    std::function<Tone(const std::string&)> tone{};  // Of what the cell has; none: plain.
+    std::function<Cell(const nlohmann::json&)> cell;
+    std::function<Tone(const std::string&)> tone{};  // If set, it overrides the cell's tone.
 };
 
 // A column that shows one member as it is.

@@ -22,12 +22,14 @@ std::string place_of(std::string_view text, std::size_t at) {
 std::string what_is_wrong(std::string_view text) {
     for (std::size_t at = 0, length = 0; at < text.size(); at += length) {
         length = utf8_length(text.substr(at));
-        if (length == 0) return "is not UTF-8 at " + place_of(text, at) + ": save it as UTF-8";
+        if (length == 0)
+            return "is not valid UTF-8 at " + place_of(text, at) + "; save it as UTF-8";
     }
     // An empty file has no place to name, so the member says what is missing.
     if (text.find_first_not_of(" \t\r\n") == std::string_view::npos) return "";
     const auto read = find_json_error(text);
-    return read ? "is not JSON at " + place_of(text, std::max<std::size_t>(*read, 1) - 1) : "";
+    return read ? "is not valid JSON at " + place_of(text, std::max<std::size_t>(*read, 1) - 1)
+                : "";
 }
 
 }  // namespace
@@ -43,9 +45,14 @@ std::optional<std::string> read_saved_json(const std::string& file, Complaint& c
                                            std::size_t bytes_max) {
     const auto bytes = read_input(file, complaint, bytes_max);
     if (!bytes) return std::nullopt;
-    auto text = tls::as_utf8(*bytes);
+    return decode_saved_json(*bytes, file, complaint);
+}
+
+std::optional<std::string> decode_saved_json(const std::string& bytes, const std::string& file,
+                                             Complaint& complaint) {
+    auto text = tls::as_utf8(bytes);
     const std::string wrong =
-        text ? what_is_wrong(*text) : "is neither UTF-8 nor UTF-16: save it as UTF-8";
+        text ? what_is_wrong(*text) : "is neither UTF-8 nor UTF-16; save it as UTF-8";
     if (wrong.empty()) return text;
     complaint.text = (file.empty() || file == "-" ? "standard input" : file) + ' ' + wrong;
     return std::nullopt;

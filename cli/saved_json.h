@@ -17,4 +17,8 @@ std::string_view byte_order_mark(std::string_view bytes);
 std::optional<std::string> read_saved_json(const std::string& file, Complaint& complaint,
                                            std::size_t bytes_max = input_bytes_max);
 
+// Like read_saved_json(), for bytes that were already read from `file`.
+std::optional<std::string> decode_saved_json(const std::string& bytes, const std::string& file,
+                                             Complaint& complaint);
+
 }  // namespace gavel::cli

@@ -132,9 +132,9 @@ int check(const Context& context, const SchemaOptions& options) {
                    "key");
     }
     const bool is_complete = answer->value("complete", true);
-    if (!is_complete) context.say("there are more keys than were looked at");
+    if (!is_complete) context.say("the check is incomplete: not all keys were checked");
     if (context.format == Format::table && reasons.empty()) {
-        context.out << text_of(*answer, "keys_checked") << " keys fit\n";
+        context.out << text_of(*answer, "keys_checked") << " keys match the schema\n";
     }
     return reasons.empty() && is_complete ? exit_success : exit_error;
 }
@@ -152,12 +152,14 @@ struct Command {
 void add_command(CLI::App& group, Action& action, const Command& which) {
     auto options = std::make_shared<SchemaOptions>();
     auto* command = group.add_subcommand(which.name, which.help);
-    command->add_option("PREFIX", options->prefix, "Of the keys that begin with it")->required();
+    command->add_option("PREFIX", options->prefix, "Key prefix that the schema applies to")
+        ->required();
     if (which.file != nullptr) {
         command->add_option("FILE", options->file, which.file)->required(which.needs_file);
     }
     if (which.run == set_schema) {
-        command->add_flag("--force", options->force, "Though values that are there do not fit");
+        command->add_flag("--force", options->force,
+                          "Set the schema even if existing values violate it");
     }
     command->callback([&action, options, run = which.run] {
         action = [options, run](Context& context) { return run(context, *options); };
@@ -167,16 +169,17 @@ void add_command(CLI::App& group, Action& action, const Command& which) {
 }  // namespace
 
 void add_schema_commands(CLI::App& app, Action& action) {
-    auto* group = app.add_subcommand("schema", "Set what values of keys have to look like");
+    auto* group = app.add_subcommand("schema", "Manage JSON Schemas that validate values");
     group->require_subcommand(1);
     group->add_subcommand("ls", "List the schemas")->callback([&action] { action = list_schemas; });
     for (const auto& command :
          {Command{"get", "Print a schema", nullptr, false, get_schema},
-          Command{"set", "Set a schema", "The JSON Schema; - for standard input", true, set_schema},
+          Command{"set", "Set a schema", "JSON Schema file, or '-' for standard input", true,
+                  set_schema},
           Command{"rm", "Remove a schema", nullptr, false, remove_schema},
-          Command{"check", "List the values that do not fit",
-                  "The JSON Schema; - for standard input; default: the one that is set", false,
-                  check}}) {
+          Command{"check", "List the values that violate a schema",
+                  "JSON Schema file, or '-' for standard input (default: the current schema)",
+                  false, check}}) {
         add_command(*group, action, command);
     }
 }

@@ -130,18 +130,20 @@ void add_new(CLI::App& group, Action& action) {
     using std::chrono::hours;
     using std::chrono::seconds;
     auto options = std::make_shared<NewOptions>();
-    auto* command = group.add_subcommand("new", "Make a session");
-    command->add_option("--name", options->name, "What people will see in lists");
-    add_duration(*command, "--ttl", options->ttl, "How long it lives without a keep-alive",
-                 seconds{1}, hours{24});
+    auto* command = group.add_subcommand("new", "Create a session");
+    command->add_option("--name", options->name, "Name to show in listings");
+    add_duration(*command, "--ttl", options->ttl,
+                 "Time after which the session expires without a keep-alive", seconds{1},
+                 hours{24});
     add_duration(*command, "--lock-delay", options->lock_delay,
-                 "How long its locks stay closed after it lapsed", seconds{0}, seconds{60});
-    command->add_option("--metadata", options->metadata, "NAME=VALUE, repeatable")
+                 "How long the session's locks stay unavailable after it expires", seconds{0},
+                 seconds{60});
+    command->add_option("--metadata", options->metadata, "Metadata as NAME=VALUE; repeatable")
         ->allow_extra_args(false)
         ->check([](const std::string& pair) {
             const auto equals = pair.find('=');
             const bool good = equals != std::string::npos && equals > 0;
-            return good ? std::string() : "'" + pair + "' is not NAME=VALUE";
+            return good ? std::string() : "'" + pair + "' is not in the form NAME=VALUE";
         });
     command->callback([&action, options] {
         action = [options](Context& context) { return create(context, *options); };
@@ -152,7 +154,7 @@ void add_by_id(CLI::App& group, Action& action, const std::string& name, const s
                int (*run)(const Context&, const std::string&)) {
     auto id = std::make_shared<std::string>();
     auto* command = group.add_subcommand(name, help);
-    command->add_option("ID", *id, "The session")->required();
+    command->add_option("ID", *id, "Session ID")->required();
     command->callback(
         [&action, id, run] { action = [id, run](Context& context) { return run(context, *id); }; });
 }
@@ -160,15 +162,15 @@ void add_by_id(CLI::App& group, Action& action, const std::string& name, const s
 }  // namespace
 
 void add_session_commands(CLI::App& app, Action& action) {
-    auto* group = app.add_subcommand("session", "Make, look at, keep and end sessions");
+    auto* group = app.add_subcommand("session", "Create, list, renew and end sessions");
     group->require_subcommand(1);
     add_new(*group, action);
     group->add_subcommand("ls", "List the sessions")->callback([&action] {
         action = list_sessions;
     });
     add_by_id(*group, action, "show", "Show one session", show_session);
-    add_by_id(*group, action, "keep", "Send one keep-alive", keep);
-    add_by_id(*group, action, "end", "End a session: its locks are released", end);
+    add_by_id(*group, action, "keep", "Renew a session by sending one keep-alive", keep);
+    add_by_id(*group, action, "end", "End a session and release its locks", end);
 }
 
 }  // namespace gavel::cli

@@ -81,8 +81,10 @@ public:
 
     int run() {
         if (on_lost_ != OnLost::none && !warden_.stands()) {
-            messages_.say("no process is left to watch the command: it goes on if gavel is killed",
-                          Tone::warning);
+            messages_.say(
+                "cannot start the watchdog process; the command will keep running if gavel is "
+                "killed",
+                Tone::warning);
         }
         for (;;) {
             pass_signals_on();
@@ -119,7 +121,7 @@ private:
         if (stage_ == LossStage::held && now >= *ended_at_ + ending_time &&
             !std::exchange(told_of_others_, true)) {
             messages_.say(
-                "the command has ended; the lock is kept for what it left running in process "
+                "the command has exited; holding the lock for the processes that remain in process "
                 "group " +
                     std::to_string(child_.pid()),
                 Tone::warning);
@@ -151,7 +153,7 @@ private:
         } else if (!child_.poll() || child_.has_left_others()) {
             told_of_survivors_ = true;
             messages_.say("cannot kill process group " + std::to_string(child_.pid()) +
-                              ": it goes on without the lock",
+                              "; it is still running without the lock",
                           Tone::bad);
         }
     }
@@ -207,15 +209,16 @@ private:
     }
 
     void tell(const LossDecision& decision, const Lease& lease) const {
-        std::string why = "no keep-alive was confirmed for too long";
-        if (lease.ended) why = "the session has ended";
-        if (lease.broken) why = "somebody broke it";
+        std::string why = "no keep-alive was confirmed in time";
+        if (lease.ended) why = "the session expired or was closed";
+        if (lease.broken) why = "another client broke the lock";
         if (decision.signal == SIGTERM) {
-            messages_.say("lock lost: " + why + "; sending TERM to the command", Tone::bad);
+            messages_.say("lock lost: " + why + "; sending SIGTERM to the command", Tone::bad);
         } else if (decision.signal == SIGKILL) {
             messages_.say("lock lost: " + why + "; killing the command", Tone::bad);
         } else {
-            messages_.say("lock lost: " + why + "; the command goes on without it", Tone::bad);
+            messages_.say("lock lost: " + why + "; the command is still running without the lock",
+                          Tone::bad);
         }
     }
 

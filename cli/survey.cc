@@ -5,6 +5,8 @@
 #include <thread>
 #include <tuple>
 
+#include "alarms/catalogue.h"
+#include "alarms/legacy/released_texts.h"
 #include "cli/api_call.h"
 #include "cli/credentials.h"
 #include "cli/duration.h"
@@ -65,6 +67,33 @@ PortStatus port_from(const json& document, const char* name) {
     return port;
 }
 
+Alarm alarm_from(const json& object) {
+    const auto code = alarm_code_named(text(object, "code"));
+    Alarm alarm = make_alarm(code.value_or(AlarmCode::unknown));
+    alarm.severity = severity_named(text(object, "severity")).value_or(alarm.severity);
+    if (definition_of(alarm.code).scope == AlarmScope::peer)
+        alarm.member = static_cast<std::uint16_t>(number(object, "member_id"));
+    const json values = part(object, "values", json::object());
+    for (const auto& [name, value] : values.items()) {
+        if (value.is_number_unsigned()) alarm.values.emplace(name, value.get<std::uint64_t>());
+        if (value.is_string()) alarm.values.emplace(name, value.get<std::string>());
+    }
+    if (!code) alarm.values = {{"text", text(object, "message")}};  // A later version has added it.
+    return alarm;
+}
+
+std::vector<Alarm> alarms_from(const json& document) {
+    std::vector<Alarm> alarms;
+    if (document.contains("active_alarms")) {
+        for (const auto& each : part(document, "active_alarms", json::array()))
+            alarms.push_back(alarm_from(each));
+    } else {
+        for (const auto& each : texts(document, "alarms"))
+            alarms.push_back(legacy::parse_released_text(each));
+    }
+    return alarms;
+}
+
 MemberStatus status_from(const json& document) {
     MemberStatus status{.id = number(document, "member_id"),
                         .name = text(document, "name"),
@@ -97,7 +126,7 @@ MemberStatus status_from(const json& document) {
     status.marked_level = std::max(status.marked_level, number(document, "marked_level"));
     status.compared = number(document, "compared");
     status.boot = number(document, "boot");
-    status.alarms = texts(document, "alarms");
+    status.alarms = alarms_from(document);
     if (const auto access = document.find("access");
         access != document.end() && access->is_object()) {
         status.access = {.is_on = true,
@@ -171,7 +200,10 @@ Asked ask_member(const Endpoint& endpoint, bool given, milliseconds patience, in
     const auto status = get("/v1/status");
     const auto received = system_clock::now();
     if (!status || !status->is_object() || number(*status, "member_id") == 0) {
-        asked.error = status ? "it is no member of a Gavel cluster" : describe(status.error());
+        asked.error = status ? "the server is not a Gavel member" : describe(status.error());
+        asked.cause =
+            status ? asked.error
+                   : describe({.code = status.error().code, .detail = status.error().detail});
         if (!status) asked.mismatch = status.error().mismatch;
         asked.is_misaddressed = status || is_misaddressed(status.error());
         asked.has_no_listener = !asked.is_misaddressed && status.error().code == "unreachable" &&
@@ -197,7 +229,8 @@ Asked ask_member(const Endpoint& endpoint, bool given, milliseconds patience, in
         members = get_list();
     asked.lacks_state = !members && members.error().code == "not-ready";
     if (!members || !members->is_object()) {
-        asked.error = members ? "its list of members cannot be read" : describe(members.error());
+        asked.error =
+            members ? "the server returned an invalid member list" : describe(members.error());
         return asked;
     }
     for (const auto& member : members->value("members", json::array())) {
@@ -222,6 +255,8 @@ Asked ask_securely(const Endpoint& endpoint, milliseconds patience, int interrup
 }
 
 // Null: the member did not refuse lately, or has gone since.
+// A member that denied a request is only probed for liveness during the next minute, so that
+// repeated surveys do not fill its audit log.
 const Asked* lasting_refusal(Endpoint endpoint, const Survey& last, milliseconds patience,
                              int interrupt_fd) {
     for (const Asked& asked : last.asked) {

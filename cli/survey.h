@@ -26,6 +26,8 @@ struct Asked {
     std::string url{};
     bool given = false;   // By the one who asks; else a member names it.
     std::string error{};  // Empty: it answered.
+    // The error without its request ID, so it stays the same when the status request fails again.
+    std::string cause{};
     MemberStatus status{};
     std::vector<KnownMember> members{};
     bool has_pending = false;  // A set is decided that does not govern yet.

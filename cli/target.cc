@@ -18,13 +18,15 @@ Found destination_at(const std::vector<std::string>& texts, const TlsFiles& file
 
 Complaint no_such_cluster(const std::string& name, const NamedClusters& all, const Places& places) {
     if (places.clusters_file.empty()) {
-        return {"a named cluster needs HOME or XDG_CONFIG_HOME, to find gavel/config.toml"};
+        return {
+            "HOME or XDG_CONFIG_HOME must be set to find gavel/config.toml, which defines named "
+            "clusters"};
     }
     if (!all.absence.empty()) return {"cannot read " + places.clusters_file + ": " + all.absence};
     std::string names;
     for (const auto& each : all.by_name) names += (names.empty() ? "" : ", ") + each.first;
-    return {"there is no cluster '" + shorten(name, 64) + "' in " + places.clusters_file +
-            (names.empty() ? "" : "; it has " + shorten(names, 200))};
+    return {"cluster '" + shorten(name, 64) + "' is not defined in " + places.clusters_file +
+            (names.empty() ? "" : "; defined clusters: " + shorten(names, 200))};
 }
 
 Found of_this_machine(const TlsFiles& files, const Places& places) {
@@ -47,7 +49,7 @@ Found find_destination(const Target& flags, const Target& variables, const Place
     const bool flags_decide = !flags.endpoints.empty() || !flags.cluster.empty();
     const Target& given = flags_decide ? flags : variables;
     if (!flags_decide && !given.endpoints.empty() && !given.cluster.empty()) {
-        return Complaint{"GAVEL_ENDPOINTS and GAVEL_CLUSTER are both set: unset one"};
+        return Complaint{"GAVEL_ENDPOINTS and GAVEL_CLUSTER are both set; unset one of them"};
     }
     const TlsFiles files = choose_tls_files(flags.tls, variables.tls);
     if (given.cluster.empty() && !given.endpoints.empty()) {

@@ -29,7 +29,7 @@ std::string painted(const std::string& text, Tone tone, bool color) {
 }
 
 Tone tone_of_role(const std::string& role) {
-    if (role == "leader" || role.ends_with(", leader")) return Tone::good;
+    if (role == "leader") return Tone::good;
     return role == "away" ? Tone::bad : Tone::plain;
 }
 

@@ -5,6 +5,7 @@
 #include <span>
 #include <sstream>
 
+#include "alarms/catalogue.h"
 #include "base/invariant.h"
 #include "cli/diagnosis.h"
 #include "cli/render.h"
@@ -82,20 +83,20 @@ std::string margin_text(const TopView& view) {
     const std::string voters =
         std::to_string(view.voters) + (view.voters == 1 ? " voter, " : " voters, ");
     if (view.unsure > 0 && view.tolerated + static_cast<long>(view.unsure) >= 0)
-        return voters + "not all could be asked";
+        return voters + "not all could be queried";
     return voters +
-           (view.tolerated < 0 ? "no quorum" : std::to_string(view.tolerated) + " may be lost");
+           (view.tolerated < 0 ? "quorum lost" : std::to_string(view.tolerated) + " can fail");
 }
 
 // Side by side, and on further lines where `columns` has no room for that.
 void add_facts(const std::vector<std::string>& facts, std::size_t columns,
-               std::vector<std::string>& lines) {
-    lines.push_back(facts.front());
+               std::vector<TopLine>& lines) {
+    lines.push_back({facts.front()});
     for (const std::string& fact : std::span(facts).subspan(1)) {
-        if (columns != 0 && width(lines.back()) + 2 + width(fact) > columns) {
-            lines.push_back(fact);
+        if (columns != 0 && width(lines.back().text) + 2 + width(fact) > columns) {
+            lines.push_back({fact});
         } else {
-            lines.back() += "  " + fact;
+            lines.back().text += "  " + fact;
         }
     }
 }
@@ -133,20 +134,16 @@ TopView view_of(const Survey& before, const Survey& now, std::chrono::millisecon
         view.waiting += row.status.waiting;
         if (row.status.access.is_on)
             view.refusals = view.refusals.value_or(0) + row.status.access.refusals;
-        for (const auto& alarm : row.status.alarms) view.alarms.push_back(row.name + ": " + alarm);
+        for (const auto& alarm : row.status.alarms)
+            view.alarms.push_back(row.name + ": " + alarm_message(alarm));
     }
     return view;
 }
 
-Tone tone_of_line(const std::string& line) {
-    if (line.starts_with("MEMBER ")) return Tone::heading;
-    return line.starts_with("alarm: ") || line.starts_with("away: ") ? Tone::bad : Tone::plain;
-}
-
-std::vector<std::string> draw(const TopView& view, std::size_t columns, std::size_t lines) {
-    std::vector<std::string> drawn;
-    const std::string leaderless = view.is_partial ? "no leader is known" : "nobody leads";
-    const std::string leads = view.leader.empty() ? leaderless : view.leader + " leads";
+std::vector<TopLine> draw(const TopView& view, std::size_t columns, std::size_t lines) {
+    std::vector<TopLine> drawn;
+    const std::string leaderless = view.is_partial ? "leader unknown" : "no leader";
+    const std::string leads = view.leader.empty() ? leaderless : "leader " + view.leader;
     add_facts({"cluster " + view.cluster, leads, "epoch " + std::to_string(view.epoch),
                margin_text(view)},
               columns, drawn);
@@ -155,18 +152,22 @@ std::vector<std::string> draw(const TopView& view, std::size_t columns, std::siz
         std::to_string(view.keys) + " keys (" + size_text(view.key_bytes) + ")",
         std::to_string(view.watches) + " watches",
         std::to_string(view.waiting) + " waiting for locks"};
-    if (view.refusals) counts.push_back(std::to_string(*view.refusals) + " refused");
+    if (view.refusals) counts.push_back(std::to_string(*view.refusals) + " denied");
     add_facts(counts, columns, drawn);
     drawn.emplace_back();
     const std::size_t first_table_end = drawn.size() + 1 + view.rows.size();
     std::ostringstream text;
     table_of(view).print(text, false, columns);
     std::istringstream rows(text.str());
-    for (std::string row; std::getline(rows, row);) drawn.push_back(row);
-    std::vector<std::string> troubles;
+    bool is_heading = true;
+    for (std::string row; std::getline(rows, row);) {
+        drawn.push_back({row, is_heading ? Tone::heading : Tone::plain});
+        is_heading = row.empty();  // On a narrow screen, an empty line precedes each further table.
+    }
+    std::vector<TopLine> troubles;
     if (!view.alarms.empty() || !view.errors.empty()) troubles.emplace_back();
-    for (const auto& alarm : view.alarms) troubles.push_back("alarm: " + alarm);
-    for (const auto& error : view.errors) troubles.push_back("away: " + error);
+    for (const auto& alarm : view.alarms) troubles.push_back({"alarm: " + alarm, Tone::bad});
+    for (const auto& error : view.errors) troubles.push_back({"error: " + error, Tone::bad});
     // The further tables of a narrow screen must not push the alarms off it.
     while (lines != 0 && drawn.size() + troubles.size() > lines && drawn.size() > first_table_end)
         drawn.resize(drawn.size() - view.rows.size() - 2);
@@ -174,8 +175,8 @@ std::vector<std::string> draw(const TopView& view, std::size_t columns, std::siz
 
     if (lines != 0 && drawn.size() > lines) drawn.resize(lines);
     for (auto& line : drawn) {
-        line = printable(line);
-        if (columns != 0 && lines != 0) line = shorten(line, columns);
+        line.text = printable(line.text);
+        if (columns != 0 && lines != 0) line.text = shorten(line.text, columns);
     }
     return drawn;
 }

@@ -51,11 +51,13 @@ struct TopView {
 // Pure. Somebody must have answered in `now`.
 TopView view_of(const Survey& before, const Survey& now, std::chrono::milliseconds apart);
 
-// Of a line of the view.
-Tone tone_of_line(const std::string& line);
+struct TopLine {
+    std::string text{};
+    Tone tone = Tone::plain;
+};
 
 // The view as lines, laid out for `columns`, and no more than `lines`; 0: as many as there are.
 // Only where both are given is a long line cut.
-std::vector<std::string> draw(const TopView& view, std::size_t columns, std::size_t lines);
+std::vector<TopLine> draw(const TopView& view, std::size_t columns, std::size_t lines);
 
 }  // namespace gavel::cli

@@ -137,9 +137,9 @@ private:
 
     void show() {
         if (now_.best() == nullptr) {
-            return paint({std::ranges::any_of(now_.asked, &Asked::refuses_caller)
-                              ? "no member lets this caller in; trying once a minute"
-                              : "no member answers; trying on"});
+            return paint({TopLine{std::ranges::any_of(now_.asked, &Asked::refuses_caller)
+                                      ? "all members denied access; retrying once a minute"
+                                      : "no member is responding; retrying"}});
         }
         const TopView view = view_of(before_, now_, apart_);
         if (context_.format == Format::json || context_.format == Format::jsonl) {
@@ -163,12 +163,12 @@ private:
     void open() const { context_.out << "\x1b[?1049h\x1b[?25l" << std::flush; }
     void close() const { context_.out << "\x1b[?25h\x1b[?1049l" << std::flush; }
 
-    std::string toned(const std::string& line) const {
-        return painted(line, tone_of_line(line), context_.color);
+    std::string toned(const TopLine& line) const {
+        return painted(line.text, line.tone, context_.color);
     }
 
     // Line over line, so that nothing flickers; what is left of older ones is erased.
-    void paint(const std::vector<std::string>& lines) const {
+    void paint(const std::vector<TopLine>& lines) const {
         std::string frame = "\x1b[H";
         for (std::size_t i = 0; i < lines.size(); ++i) {
             frame += (i == 0 ? "" : "\r\n") + toned(lines[i]) + "\x1b[K";
@@ -191,11 +191,12 @@ private:
 
 void add_top_command(CLI::App& app, Action& action) {
     auto options = std::make_shared<TopOptions>();
-    auto* command = app.add_subcommand("top", "Watch what the members do");
-    add_duration(*command, "--interval", options->interval, "How often it looks (1s)",
+    auto* command = app.add_subcommand("top", "Show live activity of all members");
+    add_duration(*command, "--interval", options->interval, "Refresh interval (default: 1s)",
                  milliseconds{100}, std::chrono::hours{1});
-    command->add_flag("--once", options->once,
-                      "Look for one interval, print and end; so it is without a terminal");
+    command->add_flag(
+        "--once", options->once,
+        "Measure for one interval, print the result and exit (the default without a terminal)");
     command->callback([&action, options] {
         action = [options](Context& context) { return Top(context, *options).run(); };
     });

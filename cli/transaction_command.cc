@@ -27,12 +27,12 @@ std::string result_of(const std::string& operation, const nlohmann::json& result
     if (operation == "delete") return text_of(result, "deleted") + " deleted";
     if (text_of(result, "exists") != "true") return "no such key";
     if (result.contains("value")) return value_cell(result, value_columns_in_line);
-    return "revision " + text_of(result, "revision") + ", replaced since";
+    return "revision " + text_of(result, "revision") + ", since overwritten";
 }
 
 void print_table(const Context& context, const nlohmann::json& answer, bool succeeded) {
     context.out << (succeeded ? "then" : "else") << " at revision " << text_of(answer, "revision");
-    if (!succeeded) context.out << ", for if[" << text_of(answer, "failed") << "] does not hold";
+    if (!succeeded) context.out << ", because if[" << text_of(answer, "failed") << "] is false";
     context.out << '\n';
     Table table({"OPERATION", "KEY", "RESULT"});
     bool any = false;
@@ -76,10 +76,10 @@ int transact(const Context& context, const TransactionOptions& options) {
 void add_transaction_command(CLI::App& app, Action& action) {
     auto options = std::make_shared<TransactionOptions>();
     auto* command =
-        app.add_subcommand("txn", "Compare, and put, delete and get keys, all at one revision");
+        app.add_subcommand("txn", "Run an atomic transaction of conditions, reads and writes");
     command
         ->add_option("FILE", options->file,
-                     "JSON as POST /v1/transactions takes it; '-' for standard input")
+                     "JSON file in the format of POST /v1/transactions, or '-' for standard input")
         ->required();
     add_guard_options(*command, options->guard);
     add_note_options(*command, options->note);

@@ -15,9 +15,9 @@ namespace {
 
 Failure only_old_members(const std::vector<Endpoint>& silent = {}) {
     std::string detail =
-        "the members that answer know only format level 1: start each with the new gaveld, one "
-        "after the other";
-    for (const char* before = "; no member answers at "; const Endpoint& endpoint : silent) {
+        "the members that responded support only format level 1; restart them one at a time with "
+        "the new version of gaveld";
+    for (const char* before = "; no response from "; const Endpoint& endpoint : silent) {
         detail += std::exchange(before, ", ") + endpoint.url();
     }
     return {.code = "upgrade-blocked", .detail = std::move(detail)};
@@ -46,10 +46,32 @@ Result<nlohmann::json, Failure> ask_for_rise(std::vector<Endpoint> endpoints, bo
         std::erase(endpoints, client.present());
     }
     // The last answer may come from a member that knows nothing of an earlier attempt.
-    if (is_in_doubt && !dry_run && !failure.detail.starts_with("the rise has begun")) {
-        failure.detail = "the rise may have begun; the last attempt: " + failure.detail;
+    const auto problem = parse_json(failure.body);
+    const bool has_begun = problem.contains("has_begun") && problem["has_begun"] == true;
+    if (is_in_doubt && !dry_run && !has_begun) {
+        failure.detail = "the upgrade may have started; the last attempt failed: " + failure.detail;
     }
     return failure;
+}
+
+// A member that still runs the old version knows no higher level, so it reports that there is
+// nothing to do. The member list shows whether others support more.
+std::optional<Failure> unfinished_rolling_upgrade(const Context& context, std::uint64_t level) {
+    Client client(context.endpoints);
+    const auto list = call_json(client, {.target = "/v1/members"});
+    if (!list) return std::nullopt;
+    std::uint64_t highest = level;
+    std::string older;
+    for (const auto& member : list->value("members", nlohmann::json::array())) {
+        const auto supported = member.value("newest_level", std::uint64_t{0});
+        highest = std::max(highest, supported);
+        if (supported <= level) older += (older.empty() ? "" : ", ") + text_of(member, "name");
+    }
+    if (highest == level) return std::nullopt;
+    return Failure{.status = 409,
+                   .code = "upgrade-blocked",
+                   .detail = "format level " + std::to_string(highest) + " is not supported by " +
+                             older + "; upgrade gaveld there first"};
 }
 
 int raise_level(const Context& context, bool dry_run) {
@@ -64,14 +86,19 @@ int raise_level(const Context& context, bool dry_run) {
     }
     const std::string from = text_of(*answer, "from_level");
     const std::string level = text_of(*answer, "format_level");
+    if (from == level) {
+        const auto blocked =
+            unfinished_rolling_upgrade(context, answer->value("format_level", std::uint64_t{0}));
+        if (blocked) return context.fail(*blocked);
+    }
     if (context.format == Format::value) {
         context.out << level << '\n';
     } else if (context.format != Format::table) {
         print_json(context, *answer);
     } else if (from == level) {
-        context.out << "the cluster is at format level " << level << " already\n";
+        context.out << "the cluster is already at format level " << level << "\n";
     } else {
-        context.out << (dry_run ? "the cluster can rise" : "the cluster rose")
+        context.out << (dry_run ? "the cluster can be upgraded" : "upgraded the cluster")
                     << " from format level " << from << " to " << level << '\n';
     }
     return exit_success;
@@ -82,8 +109,9 @@ int raise_level(const Context& context, bool dry_run) {
 void add_upgrade_command(CLI::App& app, Action& action) {
     auto dry_run = std::make_shared<bool>(false);
     auto* command = app.add_subcommand(
-        "upgrade", "Raise the cluster to the newest format level; there is no way back");
-    command->add_flag("--dry-run", *dry_run, "Show what stands in the way, and do nothing");
+        "upgrade", "Finalise an upgrade by raising the format level (irreversible)");
+    command->add_flag("--dry-run", *dry_run,
+                      "Check whether anything blocks the upgrade, without changing the cluster");
     command->callback([&action, dry_run] {
         action = [dry_run](Context& context) { return raise_level(context, *dry_run); };
     });

@@ -133,6 +133,7 @@ struct Wish {
     bool held = false;
 };
 
+// A voter that has just hung still counts for about 2.4 seconds.
 std::string lack_of_voters(const Survey& survey, std::uint64_t wanted) {
     const auto serves = [&](const KnownMember& member) {
         const Asked* asked = survey.find(member.id);
@@ -143,7 +144,7 @@ std::string lack_of_voters(const Survey& survey, std::uint64_t wanted) {
     };
     const auto count = std::ranges::count_if(survey.best()->members, serves);
     if (std::cmp_greater_equal(count, wanted)) return {};
-    return std::to_string(count) + " of " + std::to_string(wanted) + " voters serve";
+    return std::to_string(count) + " of " + std::to_string(wanted) + " voters are ready";
 }
 
 Look look_at_cluster(const Context& context, Waiter& waiter, const Wish& wish) {
@@ -151,7 +152,7 @@ Look look_at_cluster(const Context& context, Waiter& waiter, const Wish& wish) {
     if (!wish.healthy && !wish.voters) return Sight{};
     if (const auto allowed = waiter.ask("/v1/members"); !allowed) return allowed.error();
     const Survey survey = take_survey(context.endpoints, waiter.limit());
-    if (survey.best() == nullptr) return Sight{"no member answers"};
+    if (survey.best() == nullptr) return Sight{"no member responded"};
     if (wish.healthy) {
         const auto findings = diagnose(survey);
         if (!is_healthy(findings)) {
@@ -173,8 +174,8 @@ Look look_at_key(Waiter& waiter, const Wish& wish) {
     const auto key = waiter.ask("/v1/config/" + percent_encode(wish.name));
     if (!key && key.error().code != "key-not-found") return key.error();
     if (!key) return Sight{wish.absent ? "" : "there is no key " + wish.name};
-    if (wish.absent) return Sight{wish.name + " is there"};
-    if (wish.value && key->body != *wish.value) return Sight{wish.name + " has another value"};
+    if (wish.absent) return Sight{wish.name + " still exists"};
+    if (wish.value && key->body != *wish.value) return Sight{wish.name + " has a different value"};
     const std::uint64_t revision = revision_of_tag(key->header("etag"));
     if (revision > wish.after.value_or(0)) return Sight{};
     return Sight{wish.name + " is at revision " + std::to_string(revision)};
@@ -186,8 +187,10 @@ Look look_at_lock(Waiter& waiter, const Wish& wish) {
     const auto lock = parse_json(answer->body);
     const std::string held = text_of(lock, "held");
     if (held.empty()) {
-        return Failure{.code = "bad-answer",
-                       .detail = "the answer is no lock; is a Gavel server at the endpoint?"};
+        return Failure{
+            .code = "bad-answer",
+            .detail =
+                "the response does not describe a lock; check that the endpoint is a Gavel member"};
     }
     if (wish.held) return Sight{held == "true" ? "" : wish.name + " is not held"};
     if (held == "true") return Sight{wish.name + " is held by " + holders_account(lock)};
@@ -198,16 +201,16 @@ Look look_at_lock(Waiter& waiter, const Wish& wish) {
 CLI::App* add_wait(CLI::App& group, const std::string& name, const std::string& help, Wish& wish) {
     auto* command = group.add_subcommand(name, help);
     add_duration(*command, "--timeout", wish.timeout,
-                 "Wait no longer than this; exit 124. 0s looks once");
+                 "Exit with 124 after this time; 0s checks once");
     return command;
 }
 
 void add_wait_for_cluster(CLI::App& group, Action& action) {
     auto wish = std::make_shared<Wish>();
-    auto* command = add_wait(group, "cluster", "Wait until the cluster serves", *wish);
-    add_number(*command, "--voters", wish->voters, "And so many voters are up and have caught up",
-               1);
-    command->add_flag("--healthy", wish->healthy, "And gavel doctor finds no problem");
+    auto* command = add_wait(group, "cluster", "Wait until the cluster is ready", *wish);
+    add_number(*command, "--voters", wish->voters,
+               "Also wait until this many voters are up and have caught up", 1);
+    command->add_flag("--healthy", wish->healthy, "Also wait until gavel doctor finds no problems");
     command->callback([&action, wish] {
         action = [wish](Context& context) {
             Waiter waiter(context, wish->timeout);
@@ -218,13 +221,14 @@ void add_wait_for_cluster(CLI::App& group, Action& action) {
 
 void add_wait_for_key(CLI::App& group, Action& action) {
     auto wish = std::make_shared<Wish>();
-    auto* command = add_wait(group, "key", "Wait until a key is there", *wish);
-    add_name(*command, "KEY", wish->name, "The key")->required();
+    auto* command = add_wait(group, "key", "Wait until a key exists", *wish);
+    add_name(*command, "KEY", wish->name, "Key to wait for")->required();
     auto* value = command->add_option_function<std::string>(
         "--value", [wish](const std::string& text) { wish->value = text; },
-        "And has this value, byte for byte");
-    auto* after = add_number(*command, "--after", wish->after, "And was put after this revision");
-    command->add_flag("--absent", wish->absent, "Until it is not there instead")
+        "Also wait until the key has exactly this value");
+    auto* after = add_number(*command, "--after", wish->after,
+                             "Also wait until the key has been written after this revision");
+    command->add_flag("--absent", wish->absent, "Wait until the key does not exist instead")
         ->excludes(value, after);
     command->callback([&action, wish] {
         action = [wish](Context& context) {
@@ -237,9 +241,10 @@ void add_wait_for_key(CLI::App& group, Action& action) {
 
 void add_wait_for_lock(CLI::App& group, Action& action) {
     auto wish = std::make_shared<Wish>();
-    auto* command = add_wait(group, "lock", "Wait until a lock is free, without taking it", *wish);
-    add_name(*command, "NAME", wish->name, "The lock")->required();
-    command->add_flag("--held", wish->held, "Until somebody holds it instead");
+    auto* command =
+        add_wait(group, "lock", "Wait until a lock is free, without acquiring it", *wish);
+    add_name(*command, "NAME", wish->name, "Name of the lock")->required();
+    command->add_flag("--held", wish->held, "Wait until the lock is held instead");
     command->callback([&action, wish] {
         action = [wish](Context& context) {
             Waiter waiter(context, wish->timeout);
@@ -253,7 +258,7 @@ void add_wait_for_lock(CLI::App& group, Action& action) {
 
 void add_wait_commands(CLI::App& app, Action& action) {
     auto* group =
-        app.add_subcommand("wait", "Wait until the cluster, a key or a lock is as wanted");
+        app.add_subcommand("wait", "Wait for a condition on the cluster, a key or a lock");
     group->require_subcommand(1);
     add_wait_for_cluster(*group, action);
     add_wait_for_key(*group, action);

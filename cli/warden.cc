@@ -55,6 +55,9 @@ void Warden::keep_watch(pid_t parent, pid_t group, const Lease& lease, OnLost on
     ::prctl(PR_SET_PDEATHSIG, SIGHUP);
     ::closefrom(0);  // Readers of a pipe would wait for it.
 
+    // If gavel is killed, the command receives TERM, the rest of its group receives TERM once the
+    // command has exited, and all receive KILL after the grace period. If gavel is only stopped,
+    // the group receives KILL before the TTL expires.
     const BootClock::duration slack = std::min(lease.ttl / 40, std::chrono::milliseconds(250));
     const timespec nap{.tv_sec = 0, .tv_nsec = slack.count()};
     auto grace_until = BootClock::time_point::max();

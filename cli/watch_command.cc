@@ -105,7 +105,7 @@ private:
     void tell_of_mismatch(const Failure& failure) {
         if (failure.mismatch == Failure::Mismatch::none || !told_.insert(failure.detail).second)
             return;
-        context_.say(failure.detail + "; the watch goes on trying");
+        context_.say(failure.detail + "; retrying");
     }
 
     Result<HttpResponse, Failure> open_stream() {
@@ -116,7 +116,8 @@ private:
         is_partial_ = false;
         call.on_partial = [this] {
             is_partial_ = true;
-            const std::string notice = "this shows only what you may read";
+            const std::string notice =
+                "the output omits entries that you do not have permission to read";
             if (told_.insert(notice).second) context_.say(notice);
         };
         call.headers.emplace_back("Accept", "text/event-stream");
@@ -168,6 +169,7 @@ private:
         if (event.type == "access" && data.is_object()) {
             context_.say(text_of(data, "detail"));
             // Only a new snapshot shows what may be read from now on.
+            // A permission change while the watch is disconnected causes no new snapshot.
             if (options_.snapshot && text_of(data, "reason") == "rights-changed")
                 position_.forget();
             return true;
@@ -286,9 +288,10 @@ private:
 
     bool begin_anew(const std::optional<EventId>& id, const nlohmann::json& data) {
         const bool foreign = data.is_object() && text_of(data, "reason") == "other-cluster";
-        context_.say(foreign
-                         ? "changes are missing here: this is another cluster, or one made anew"
-                         : "changes are missing here: they are older than what the servers keep");
+        context_.say(foreign ? "some changes were missed: the endpoint now belongs to a different "
+                               "or re-created cluster"
+                             : "some changes were missed: they are older than the history that the "
+                               "members retain");
         // Without an id what is there comes first, and only then is there a place to come back to.
         if (id) {
             position_.begin_anew(*id);
@@ -338,16 +341,17 @@ private:
     static std::string lock_account_of(const nlohmann::json& data) {
         const std::string change = text_of(data, "change");
         if (change == "delay_ended") return "lock-delay ended by " + forced_by(data);
-        const std::string what =
-            change + " by " + text_of(data, "session") + ", token " + text_of(data, "token");
+        const std::string what = change + " by " + text_of(data, "session") + ", fencing token " +
+                                 text_of(data, "token");
         if (change != "broken") return what;
-        return "taken from " + text_of(data, "session") + ", token " + text_of(data, "token") +
-               ", by " + forced_by(data);
+        return "taken from " + text_of(data, "session") + ", fencing token " +
+               text_of(data, "token") + ", by " + forced_by(data);
     }
 
     static std::string forced_by(const nlohmann::json& data) {
         const std::string author = text_of(data, "author"), comment = text_of(data, "comment");
-        return (author.empty() ? "an operator" : author) + (comment.empty() ? "" : ": " + comment);
+        return (author.empty() ? "an administrator" : author) +
+               (comment.empty() ? "" : ": " + comment);
     }
 
     // What happened, for people.
@@ -360,8 +364,8 @@ private:
             return "moved to " + text_of(data, "peer_address");
         }
         if (type == "member") {
-            return text_of(data, "change") + ", " + text_of(data, "role") + ", from slot " +
-                   text_of(data, "from_slot") + " on";
+            return text_of(data, "change") + ", " + text_of(data, "role") + ", effective at slot " +
+                   text_of(data, "from_slot");
         }
         return "";
     }
@@ -369,13 +373,17 @@ private:
     void show(const std::string& type, std::uint64_t revision, nlohmann::json data) {
         if (!context_.command.empty()) return;  // Standard output is the command's.
         if (context_.format == Format::value) {
+            // Scripts read one line per event, which raw bytes could not guarantee.
+            if (text_of(data, "encoding") == "base64")
+                context_.say("the value of " + name_of(data) + " at revision " +
+                             std::to_string(revision) + " is binary and is printed in base64");
             print(value_text(data));
         } else if (context_.format != Format::table) {
             print(line_of(type, std::move(data)));
         } else {
             const std::string what = account_of(type, data);
             const bool there = data.value("snapshot", false) && !leaves(type, data);
-            print(std::to_string(revision) + "  " + (there ? "there" : type) + "  " +
+            print(std::to_string(revision) + "  " + (there ? "existing" : type) + "  " +
                   printable(name_of(data)) + (what.empty() ? "" : "  ") + printable(what));
         }
     }
@@ -460,39 +468,41 @@ private:
 
 void add_watch_command(CLI::App& app, Action& action) {
     auto options = std::make_shared<WatchOptions>();
-    auto* command = app.add_subcommand("watch", "Show changes as they happen");
+    auto* command = app.add_subcommand("watch", "Stream changes to keys, locks and members");
     command->footer(
-        "A command comes last: gavel watch PREFIX [OPTIONS] --exec COMMAND [ARGUMENTS]\n"
-        "It is run for each change, with the event as a line of JSON on its standard input, and\n"
-        "with these in its environment, empty where the event has nothing for them:\n"
-        "  GAVEL_EVENT          put, delete, lock, member, or reset when changes are missing\n"
-        "  GAVEL_CHANGE         what became of it: put, delete; acquired, released, expired, "
-        "broken,\n"
-        "                       delay_ended; added, removed, promoted, demoted, moved\n"
-        "  GAVEL_KEY            the key, the lock, or the member's name\n"
-        "  GAVEL_REVISION       of the change\n"
-        "  GAVEL_SNAPSHOT       true of what was there before (--snapshot), else false\n"
-        "  GAVEL_LOCK           the lock\n"
-        "  GAVEL_TOKEN          the lock's fencing token\n"
-        "  GAVEL_EVENT_SESSION  whose lock or ephemeral key it is\n"
-        "  GAVEL_MEMBER         the member's id");
-    command->add_option("PREFIX", options->prefix, "Keys that begin with this; '' for all");
-    command->add_option("--key", options->keys, "One key, repeatable")->allow_extra_args(false);
-    command->add_option("--locks", options->locks, "Locks that begin with this, repeatable")
+        "With -o value, text is printed as it is and binary values are printed in base64.\nWith "
+        "--exec, the command runs once for each change. It receives the event as one\nline of JSON "
+        "on standard input, and these variables (empty if not applicable):\n  GAVEL_EVENT          "
+        "put, delete, lock, member, or reset after missed changes\n  GAVEL_CHANGE         put, "
+        "delete; acquired, released, expired, broken,\n                       delay_ended; added, "
+        "removed, promoted, demoted, moved\n  GAVEL_KEY            Name of the key, lock or "
+        "member\n  GAVEL_REVISION       Revision of the change\n  GAVEL_SNAPSHOT       true for "
+        "the initial state (--snapshot), otherwise false\n  GAVEL_LOCK           Name of the "
+        "lock\n  GAVEL_TOKEN          Fencing token of the lock\n  GAVEL_EVENT_SESSION  Session "
+        "that owns the lock or ephemeral key\n  GAVEL_MEMBER         Member ID");
+    command->add_option("PREFIX", options->prefix,
+                        "Watch keys that start with this prefix; '' watches all keys");
+    command->add_option("--key", options->keys, "Watch a single key; repeatable")
         ->allow_extra_args(false);
-    command->add_flag("--members", options->members, "Changes of the member set");
+    command
+        ->add_option("--locks", options->locks,
+                     "Watch locks that start with this prefix; repeatable")
+        ->allow_extra_args(false);
+    command->add_flag("--members", options->members, "Watch membership changes");
     auto* snapshot = command->add_flag("--snapshot", options->snapshot,
-                                       "First show what is there, then changes");
+                                       "Print the current state first, then the changes");
     const auto read_since = [options](const std::string& text) {
         options->since = parse_event_id(text);
-        if (!options->since) throw CLI::ValidationError("--since", "'" + text + "' is no revision");
+        if (!options->since)
+            throw CLI::ValidationError("--since",
+                                       "'" + text + "' is not a revision or an event ID");
     };
     command
         ->add_option_function<std::string>("--since", read_since,
-                                           "Begin after this revision, or event's id; default: now")
+                                           "Start after this revision or event ID (default: now)")
         ->type_name("REVISION")
         ->excludes(snapshot);
-    add_number(*command, "--count", options->count, "Stop after so many events", 1);
+    add_number(*command, "--count", options->count, "Exit after this many events", 1);
     command->callback([&action, options] {
         if (!options->prefix && options->keys.empty() && options->locks.empty() &&
             !options->members) {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cli/duration.h"
+#include "cli/text.h"
 
 namespace gavel::cli {
 namespace {
@@ -51,8 +52,8 @@ public:
         if (!by_mode_["off"].empty() || !by_mode_["prefer"].empty()) found.push_back(next_step());
         if (!strict_.empty() && !lenient_.empty()) {
             found.push_back({Finding::Level::problem, "certificates-differ", listed(lenient_),
-                             "it serves clients without a certificate, unlike " + listed(strict_),
-                             "Give all members the same --tls-client-ca and --tls-client."});
+                             "it accepts clients without a certificate, unlike " + listed(strict_),
+                             "Use the same --tls-client-ca and --tls-client on all members."});
         }
         if (authorities_.size() < 2) return;
         for (const auto& [sha256, authority] : authorities_) found.push_back(of(authority));
@@ -77,7 +78,7 @@ private:
         for (const PortStatus::Authority& told : port.authorities) {
             Authority& authority = authorities_[told.sha256];
             // An old and a new CA may have one name.
-            authority.called = told.subject + " (" + told.sha256.substr(0, 8) + ", of " +
+            authority.called = told.subject + " (" + told.sha256.substr(0, 8) + ", valid from " +
                                told.begins.substr(0, 10) + ')';
             authority.trusted_by.insert(member);
             authority.used_by.insert(told.used_by.begin(), told.used_by.end());
@@ -90,30 +91,32 @@ private:
         };
         const std::string require = words_.mode_option + " require";
         if (!by_mode_["off"].empty()) {
-            return step(by_mode_["off"], "it speaks no TLS with " + words_.with_whom,
-                        "Restart one at a time with " + words_.first_options + " and " +
+            return step(by_mode_["off"], "TLS is disabled for connections with " + words_.with_whom,
+                        "Restart the members one at a time with " + words_.first_options + " and " +
                             words_.mode_option + " prefer.");
         }
-        const std::string what = "it still serves plain connections of " + words_.with_whom;
+        const std::string what =
+            "plaintext connections are still accepted from " + words_.with_whom;
         if (!plain_.empty()) {
             return step(by_mode_["prefer"],
-                        what + "; " + require + " would cut off " + listed(plain_),
+                        what + "; " + require + " would disconnect " + listed(plain_),
                         words_.for_plain);
         }
         if (!unasked_.empty()) {
             return step(by_mode_["prefer"], what,
-                        "Ask again when " + listed(unasked_) + " answers, too.");
+                        "Run gavel doctor again when it can also query " + listed(unasked_) + ".");
         }
         const std::string caution = words_.port == &MemberStatus::clients ? of_rare_clients() : "";
-        return step(by_mode_["prefer"], what + ", and nobody uses one",
-                    caution + "Restart one at a time with " + require + '.' + words_.with_require);
+        return step(by_mode_["prefer"], what + ", but none is in use",
+                    caution + "Restart the members one at a time with " + require + '.' +
+                        words_.with_require);
     }
 
     // A restart makes a member forget whom it has seen.
     std::string of_rare_clients() const {
         if (watched_ >= callers_memory) return {};
-        return "A member has seen clients for only " + format_duration(watched_) +
-               ", so wait if some call more rarely. ";
+        return "A member has been tracking clients for only " + format_duration(watched_) +
+               ", so wait if some clients connect less often. ";
     }
 
     Finding of(const Authority& authority) const {
@@ -122,27 +125,32 @@ private:
         const std::string& option = words_.authority_option;
         const std::string users = listed(authority.used_by);
         if (!lacking.empty()) {
-            const std::string what = "its " + option + " lacks the CA " + authority.called;
+            const std::string what =
+                "its " + option + " does not contain the CA " + authority.called;
             if (users.empty()) {
                 return {Finding::Level::warning, "ca-next", listed(lacking), what,
-                        "If that CA is the new one, add it there. Else take it out at the others."};
+                        "If this is the new CA, add it to that file. Otherwise, remove it from the "
+                        "other members."};
             }
             return {Finding::Level::warning, "ca-next", listed(lacking),
-                    what + ", so it refuses " + users,
-                    "Add that CA there. If it is the old one, take it out when nobody uses it."};
+                    what + ", so it rejects " + users,
+                    "Add the CA to that file. If this is the old CA, remove it everywhere once it "
+                    "is no longer in use."};
         }
-        const std::string what = "taking the CA " + authority.called + " out of " + option;
+        const std::string what = "removing the CA " + authority.called + " from " + option;
         if (!users.empty()) {
-            return {Finding::Level::note, "ca-next", "", what + " would cut off " + users,
-                    "If it is the old one, give them certificates of the new one first. A client "
-                    "is named while its connection lasts, and for ten minutes more."};
+            return {Finding::Level::note, "ca-next", "", what + " would disconnect " + users,
+                    "If this is the old CA, first issue them certificates from the new CA. A "
+                    "client stays listed until ten minutes after its connection closes."};
         }
         if (!unasked_.empty()) {
-            return {Finding::Level::note, "ca-next", "", what + " may cut off somebody",
-                    "Ask again when " + listed(unasked_) + " answers, too."};
+            return {Finding::Level::note, "ca-next", "",
+                    what + " may disconnect a client or member",
+                    "Run gavel doctor again when it can also query " + listed(unasked_) + "."};
         }
-        return {Finding::Level::note, "ca-next", "", what + " would cut off nobody",
-                of_rare_clients() + "If it is the old one, take it out."};
+        return {Finding::Level::note, "ca-next", "",
+                what + " would not disconnect any client or member",
+                of_rare_clients() + "If this is the old CA, remove it."};
     }
 
     PortWords words_;
@@ -166,16 +174,17 @@ void add_loose_ends(const Survey& survey, std::vector<Finding>& found) {
                          asked->status.peers.mode == "require" &&
                          asked->status.clients.mode == "off";
         if (asked != nullptr && asked->status.clients.mode == "require" &&
-            member.client_address.starts_with("http://")) {
+            lower(member.client_address).starts_with("http://")) {
             found.push_back({Finding::Level::warning, "tls-next", member.name,
-                             "it requires TLS, and tells clients " + member.client_address,
-                             "Let its --advertise begin with https://."});
+                             "it requires TLS but advertises " + member.client_address,
+                             "Change its --advertise to an https:// URL."});
         }
     }
     if (!has_only_peers) return;
-    found.push_back(
-        {Finding::Level::note, "tls-next", "", "members speak TLS, and clients plain",
-         "Restart one at a time with --tls-cert, --tls-key, --tls-client-ca and --tls prefer."});
+    found.push_back({Finding::Level::note, "tls-next", "",
+                     "peer connections use TLS, but client connections use plaintext",
+                     "Restart the members one at a time with --tls-cert, --tls-key, "
+                     "--tls-client-ca and --tls prefer."});
 }
 
 }  // namespace
@@ -188,17 +197,18 @@ std::vector<Finding> diagnose_wires(const Survey& survey) {
                         .first_options = "--peer-cert, --peer-key, --peer-ca",
                         .authority_option = "--peer-ca",
                         .with_require = "",
-                        .for_plain = "Their logs tell why the handshake of TLS fails."})
+                        .for_plain = "Check their logs for the cause of the failed TLS handshake."})
         .examine(found);
-    PortDoctor(survey, {.port = &MemberStatus::clients,
-                        .with_whom = "clients",
-                        .mode_option = "--tls",
-                        .first_options = "--tls-cert, --tls-key, --tls-client-ca",
-                        .authority_option = "--tls-client-ca",
-                        .with_require =
-                            " Let its --advertise begin with https://, and drop --insecure-listen.",
-                        .for_plain = "Move these clients to https://. Each is named for ten "
-                                     "minutes after it was last seen."})
+    PortDoctor(survey,
+               {.port = &MemberStatus::clients,
+                .with_whom = "clients",
+                .mode_option = "--tls",
+                .first_options = "--tls-cert, --tls-key, --tls-client-ca",
+                .authority_option = "--tls-client-ca",
+                .with_require =
+                    " Also change --advertise to an https:// URL, and remove --insecure-listen.",
+                .for_plain = "Switch these clients to https://. A client stays listed for ten "
+                             "minutes after it was last seen."})
         .examine(found);
     add_loose_ends(survey, found);
     return found;

@@ -60,6 +60,7 @@ gavel_relocated(gaveld-restart ${CMAKE_INSTALL_SBINDIR})
 install(CODE "gavel_make_user()")
 
 install(DIRECTORY containers/ DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
-install(DIRECTORY docs/monitoring DESTINATION ${CMAKE_INSTALL_DOCDIR})
+install(DIRECTORY docs/images docs/monitoring docs/reference DESTINATION ${CMAKE_INSTALL_DOCDIR})
 file(GLOB pages CONFIGURE_DEPENDS docs/*.md docs/openapi.yaml)
+install(FILES docs/model/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/model)
 install(FILES README.md CHANGELOG.md ${pages} DESTINATION ${CMAKE_INSTALL_DOCDIR})

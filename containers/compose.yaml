@@ -1,5 +1,5 @@
-# Three members on one machine, to try Gavel or to develop against it (docs/containers.md).
-# They speak no TLS, so their ports are published on this machine's loopback only.
+# Three members on one machine, for evaluation and development (docs/containers.md).
+# TLS is disabled, so the ports are published only on the host's loopback address.
 x-member: &member
   image: localhost/gavel:0.3.0
   restart: unless-stopped
@@ -14,7 +14,7 @@ x-member: &member
     timeout: 3s
     retries: 3
     start_period: 1m
-  # The host's name tells each member which one it is.
+  # Each member takes its name from its hostname.
   environment:
     GAVELD_INITIAL_CLUSTER: gavel-1=gavel-1:7500,gavel-2=gavel-2:7500,gavel-3=gavel-3:7500
     GAVELD_JOIN: http://gavel-1:7400,http://gavel-2:7400,http://gavel-3:7400

@@ -1,10 +1,10 @@
-# Three members with TLS. docs/containers.md has the Secret that they need, and how to scale them.
+# Three members with TLS. See docs/containers.md for the required Secret and for scaling.
 apiVersion: v1
 kind: Service
 metadata: {name: gavel-peers, labels: {app: gavel}}
 spec:
   clusterIP: None
-  # Founders must meet before any of them is ready.
+  # The initial members must connect to each other before any of them can become ready.
   publishNotReadyAddresses: true
   selector: {app: gavel}
   ports: [{name: peers, port: 7500}, {name: clients, port: 7400}]
@@ -19,7 +19,8 @@ spec:
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: {name: gavel}
-# The default policy for unready pods stays: without a leader all are unready, and none may go.
+# Keep the default eviction policy for unready pods: without a leader all pods are unready,
+# and none of them may be evicted.
 spec: {maxUnavailable: 1, selector: {matchLabels: {app: gavel}}}
 ---
 apiVersion: networking.k8s.io/v1
@@ -55,12 +56,12 @@ spec:
         fsGroup: 7400
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
-      # One node works for trying. With three, the members spread over all of them.
+      # One node is enough for evaluation. With three nodes, each runs one member.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: DoNotSchedule
-          # A tainted control plane would count as a node without members, and keep pods pending.
+          # Otherwise a tainted control plane node counts as an empty node and keeps pods pending.
           nodeTaintsPolicy: Honor
           labelSelector: {matchLabels: {app: gavel}}
       containers:
@@ -69,7 +70,7 @@ spec:
           env:
             - name: GAVELD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
-            # The list never changes. Its members found the cluster; whoever comes later joins.
+            # Do not change this list. These members bootstrap the cluster, and later pods join it.
             - name: GAVELD_INITIAL_CLUSTER
               value: gavel-0=gavel-0.gavel-peers:7500,gavel-1=gavel-1.gavel-peers:7500,gavel-2=gavel-2.gavel-peers:7500
             - {name: GAVELD_JOIN, value: "https://gavel:7400"}
@@ -83,13 +84,13 @@ spec:
             - {name: GAVELD_PEER_KEY, value: "$(GAVELD_TLS_KEY)"}
             - {name: GAVELD_PEER_CA, value: /etc/gavel/certs/member-ca.crt}
           ports: [{name: clients, containerPort: 7400}, {name: peers, containerPort: 7500}]
-          # A member serves nothing while it reads its state or waits to join.
+          # A member does not respond while it loads its state or waits to join.
           startupProbe: {httpGet: {path: /livez, port: clients}, periodSeconds: 5, failureThreshold: 720}
           livenessProbe: {httpGet: {path: /livez, port: clients}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
-          # An election is shorter.
+          # These thresholds outlast a leader election.
           readinessProbe: {httpGet: {path: /readyz, port: clients}, periodSeconds: 5, timeoutSeconds: 2, failureThreshold: 3}
-          # There is no limit on CPU, because a throttled leader looks dead.
-          # A member reads its memory limit: of 2 GiB, the state may take 864 MiB (docs/operating.md, Memory).
+          # There is no CPU limit, because a throttled leader appears to have failed.
+          # With a memory limit of 2 GiB, the state can use 864 MiB (docs/hardware.md, Memory).
           resources: {requests: {cpu: 500m, memory: 2Gi}, limits: {memory: 2Gi}}
           securityContext:
             allowPrivilegeEscalation: false
@@ -102,7 +103,7 @@ spec:
       volumes:
         - {name: socket, emptyDir: {medium: Memory}}
         - {name: certs, secret: {secretName: gavel-certs, defaultMode: 288}}  # 0440
-  # Claims outlive their pods by default. That must stay: scaling to zero is no farewell.
+  # Keep the default retention policy for claims, so that scaling to zero does not delete the data.
   volumeClaimTemplates:
     - metadata: {name: data}
       spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 10Gi}}}

@@ -20,13 +20,13 @@ std::string explain(Regression regression, const Acquaintance& known, const prot
     const auto start = [](std::uint64_t boot) { return "start " + std::to_string(boot); };
     switch (regression) {
         case Regression::earlier_start:
-            return start(hello.boot) + " after " + start(known.boot);
+            return start(hello.boot) + " was seen after " + start(known.boot);
         case Regression::another_start:
-            return "its " + start(known.boot) + " is not the one that was seen";
+            return "its " + start(known.boot) + " differs from the one seen before";
         case Regression::fewer_writes:
             break;
     }
-    return "it lacks what it said was durable in " + start(known.boot);
+    return "it lacks writes that it reported as durable in " + start(known.boot);
 }
 
 }  // namespace
@@ -59,19 +59,19 @@ std::optional<proto::Refusal> Acquaintances::admit(const proto::Hello& hello,
         return std::nullopt;
     }
     const Acquaintance& known = found->second;
-    const std::string remedy = ": remove it (gavel member rm " + std::to_string(hello.member) +
-                               "); it has to join anew, with an empty directory";
+    const std::string remedy = "; remove the member (gavel member rm " +
+                               std::to_string(hello.member) +
+                               ") and rejoin it with an empty data directory";
     if (known.incarnation != hello.incarnation) {
-        return proto::Refusal{
-            .reason =
-                "its data directory is not the one that this cluster knows it by, and a "
-                "member that lost its directory has forgotten what it promised" +
-                remedy};
+        return proto::Refusal{.reason =
+                                  "its data directory is not the one registered with this cluster, "
+                                  "so it has lost its votes" +
+                                  remedy};
     }
     if (const auto regression = find_regression(known, hello)) {
-        return proto::Refusal{.reason = "its data directory was set back in time (" +
+        return proto::Refusal{.reason = "its data directory is an outdated copy (" +
                                         explain(*regression, known, hello) +
-                                        "), and has forgotten what it promised" + remedy,
+                                        "), so it has lost votes that it cast" + remedy,
                               .farewell = proto::Farewell::Why::set_back};
     }
     if (hello.boot == known.boot) {

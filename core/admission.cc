@@ -16,13 +16,14 @@ std::optional<proto::Refusal> admit(const proto::Hello& hello, const Globals& gl
         if (refusal->farewell != proto::Farewell::Why::removed || dismissed) return refusal;
         // The state has forgotten its directory, and a founder may have founded anew from the list.
         if (!others.known().contains(hello.member)) {
-            return proto::Refusal{"it was removed before this member met it"};
+            return proto::Refusal{
+                "it was removed from the cluster before it first connected to this member"};
         }
     }
     if (const auto known = proto::newest_level_in(hello.version); known < globals.level) {
-        return proto::Refusal{"its program knows format level " + std::to_string(known) +
-                              ", and the cluster is at level " + std::to_string(globals.level) +
-                              ": start it with a newer gaveld"};
+        return proto::Refusal{"its version supports format levels up to " + std::to_string(known) +
+                              ", but the cluster is at level " + std::to_string(globals.level) +
+                              "; upgrade its gaveld"};
     }
     // A number that was not given out yet, as far as this member knows: it is heard, for this
     // member may be the one that is behind, but what it is known by is for the state to say.

@@ -1,17 +1,14 @@
 #pragma once
 
 #include <cstdint>
-#include <string>
-#include <string_view>
 #include <vector>
+
+#include "alarms/alarm.h"
 
 namespace gavel::core {
 
-// Raised from four fifths of `limit` on, and in other words from nineteen twentieths on.
-void add_alarm_of_use(std::vector<std::string>& alarms, const std::string& what, std::uint64_t used,
-                      std::uint64_t limit);
-
-// "the quota of 'app/' in bytes"; without a prefix, of everything.
-std::string quota_of(std::string_view prefix, std::string_view what);
+// Adds a warning from 80 % of `limit`, and a critical alarm from 95 %.
+void add_alarm_of_use(std::vector<Alarm>& alarms, AlarmCode code, std::uint64_t used,
+                      std::uint64_t limit, AlarmValues values = {});
 
 }  // namespace gavel::core

@@ -22,7 +22,6 @@
 #include "core/hash_book.h"
 #include "core/lease_book.h"
 #include "core/lock_line.h"
-#include "core/plight.h"
 #include "core/replay.h"
 #include "core/rise.h"
 #include "core/sluice.h"
@@ -33,6 +32,8 @@
 #include "statemachine/machine.h"
 
 namespace gavel::core {
+
+using proto::VolumeState;
 
 struct Outgoing {
     Outgoing() = default;
@@ -381,7 +382,6 @@ private:
         paxos::Tick at{};
         // Behind this member when it said so: by now both are further.
         std::uint64_t lag{};
-        Plight plight{};
     };
     // What is common to the commands that may wait for locks.
     struct Acquire {
@@ -432,7 +432,8 @@ private:
     void on(paxos::MemberId from, const proto::HandOverAsk& ask);
     void on(paxos::MemberId from, proto::MemberReport report);
     void on(paxos::MemberId from, const proto::Standing& standing);
-    void on(paxos::MemberId, const proto::Condition&) {}  // The drivers tell it each other.
+    void on(paxos::MemberId, const proto::Condition&) {}      // The drivers tell it each other.
+    void on(paxos::MemberId, const proto::BootstrapBase&) {}  // Likewise.
     void on(paxos::MemberId from, proto::SnapshotAsk ask);
     void on(paxos::MemberId from, proto::SnapshotChunk chunk);
 
@@ -487,7 +488,7 @@ private:
     statemachine::TimeMs stamp() const;
     std::optional<statemachine::Reading> reading() const;
     void propose_rise();
-    std::optional<std::string> alarm_of_clock() const;
+    std::optional<Alarm> alarm_of_clock() const;
     std::optional<statemachine::Revision> compared_with_old_programs() const;
     void seek_comparison();
     statemachine::Revision compared() const;
@@ -502,11 +503,11 @@ private:
     void hand_out_a_snapshot();
     statemachine::Revision durable_at(paxos::MemberId member) const;
     void check_for_divergence();
-    std::vector<std::string> alarms() const;
-    std::vector<std::string> alarms_of_bounds() const;
+    std::vector<Alarm> alarms() const;
+    std::vector<Alarm> alarms_of_bounds() const;
     std::string why_not_ready() const;  // Empty: it is ready.
     api::MemberView view_of(const statemachine::Member& member) const;
-    std::vector<std::string> alarms_of_silence() const;
+    std::vector<Alarm> alarms_of_silence() const;
     std::uint64_t next_read_id() { return ++last_read_; }
 
     Config config_;

@@ -115,7 +115,7 @@ std::optional<paxos::MemberId> Core::successor(Fitness fitness) const {
     for (const auto voter : epoch.voters) {
         if (voter == config_.self || !replica_.executed_by(voter) || !in_touch(voter)) continue;
         const auto report = reports_.find(voter);
-        if (report != reports_.end() && report->second.plight.volume == VolumeState::unwritable)
+        if (report != reports_.end() && report->second.report.volume == VolumeState::unwritable)
             continue;
         const bool full = report != reports_.end() && report->second.report.lacks_room;
         if (fitness == Fitness::near_with_room && full) continue;

@@ -74,15 +74,13 @@ TimeMs Core::stamp() const {
 
 // One of the two times is wrong. At level 1 everything ages by the difference when the later one
 // takes over, and no choice of stamps is safe both ways.
-std::optional<std::string> Core::alarm_of_clock() const {
+std::optional<Alarm> Core::alarm_of_clock() const {
     constexpr statemachine::DurationMs hour_ms = 3'600'000;
     const statemachine::DurationMs ahead = wall_ - clocks_.time();
     if (!statemachine::level_1::governs(machine_.globals().level) || std::abs(ahead) < hour_ms) {
         return std::nullopt;
     }
-    return std::string("this member's clock is an hour or more ") +
-           (ahead > 0 ? "ahead of" : "behind") +
-           " the time that it believes: at format level 1 that can void idempotency keys";
+    return make_alarm(ahead > 0 ? AlarmCode::clock_ahead : AlarmCode::clock_behind);
 }
 
 std::optional<statemachine::Reading> Core::reading() const {

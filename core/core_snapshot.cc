@@ -73,7 +73,7 @@ bool Core::needs_snapshot(MemberId member) const {
     if (report == reports_.end()) return false;
     // A fresh report was compared with the log of its own moment.
     const auto& last = report->second;
-    return last.plight.needs_snapshot ||
+    return last.report.needs_snapshot ||
            (now_ - last.at > overdue_ms && is_behind_the_log(last.report));
 }
 

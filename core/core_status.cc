@@ -63,21 +63,20 @@ void Core::report_to_others() {
 }
 
 proto::MemberReport Core::own_report() const {
-    proto::MemberReport report{
+    return {
         .applied = machine_.applied(),
         .client_address = config_.client_address,
         .version = proto::with_levels(config_.version, config_.newest_level),
         .hashes = hashes_.latest(),
         .durable = durable_applied_,
         .lacks_room = held_back_since_.has_value() || overloaded_ || volume_ != VolumeState::roomy,
-        .spares_room = spares_room_};
-    add_to(report, {volume_, needs_snapshot_});
-    return report;
+        .spares_room = spares_room_,
+        .volume = volume_,
+        .needs_snapshot = needs_snapshot_};
 }
 
 void Core::on(MemberId from, proto::MemberReport report) {
-    Plight plight = take_plight(report);
-    if (is_behind_the_log(report)) plight.needs_snapshot = true;
+    if (is_behind_the_log(report)) report.needs_snapshot = true;
     const auto& first = machine_.globals().epochs.front();
     const statemachine::FormatLevel knows = proto::newest_level_in(report.version);
     if (knows < rise_.newest_of(from)) {
@@ -91,7 +90,7 @@ void Core::on(MemberId from, proto::MemberReport report) {
     const bool lately = before != reports_.end() && now_ - before->second.at < report_every_ms / 2;
     const std::uint64_t lag =
         machine_.applied() - std::min<Revision>(machine_.applied(), report.applied);
-    reports_[from] = {std::move(report), now_, lag, plight};
+    reports_[from] = {std::move(report), now_, lag};
     // One that was removed waits to hear that it is needed no more; nobody tells it by himself. Now
     // and then, for two that both were removed would answer each other without end.
     const auto everyone = replica_.membership().everyone();
@@ -106,7 +105,7 @@ bool Core::others_can_go_on(VolumeState worst, MemberId returning) const {
     for (const MemberId voter : epoch.voters) {
         const auto report = reports_.find(voter);
         const bool was_heard = report != reports_.end();
-        if (voter == config_.self || (was_heard && report->second.plight.volume > worst)) continue;
+        if (voter == config_.self || (was_heard && report->second.report.volume > worst)) continue;
         const Tick since = was_heard ? report->second.at : started_at_;
         if (now_ - since <= 3 * report_every_ms) able.add(voter);
     }
@@ -135,59 +134,61 @@ void Core::check_for_divergence() {
 
 // Everybody reports each second. One that was added and never came may be one that cannot come, and
 // counts all the same once it has a vote.
-std::vector<std::string> Core::alarms_of_silence() const {
-    std::vector<std::string> alarms;
+std::vector<Alarm> Core::alarms_of_silence() const {
+    std::vector<Alarm> alarms;
     for (const auto& member : machine_.globals().epochs.back().members) {
         const auto expected = expected_since_.find({member.id});
         if (member.id == config_.self.number || expected == expected_since_.end()) continue;
         const auto heard = contact_.find({member.id});
         const Tick since = heard != contact_.end() ? heard->second : expected->second;
         if (now_ - since < silence_ms) continue;
-        alarms.push_back(
-            "member " + std::to_string(member.id) + " (" + member.name + ") was " +
-            (heard == contact_.end() ? "never heard from" : "not heard from for 10 s or longer"));
+        const AlarmCode code = heard == contact_.end() ? AlarmCode::member_never_connected
+                                                       : AlarmCode::member_unreachable;
+        alarms.push_back(make_alarm_about(member.id, code, {{"name", member.name}}));
     }
     return alarms;
 }
 
-std::vector<std::string> Core::alarms() const {
-    std::vector<std::string> alarms = alarms_of_silence();
+std::vector<Alarm> Core::alarms() const {
+    std::vector<Alarm> alarms = alarms_of_silence();
     for (auto& alarm : alarms_of_bounds()) alarms.push_back(std::move(alarm));
     for (const auto& [member, report] : reports_) {
-        if (report.plight.volume == VolumeState::unwritable && now_ - report.at < silence_ms) {
-            alarms.push_back("member " + std::to_string(member.number) +
-                             " cannot write to its disk");
+        if (report.report.volume == VolumeState::unwritable && now_ - report.at < silence_ms) {
+            alarms.push_back(make_alarm_about(member.number, AlarmCode::member_disk_unwritable));
         }
         if (report.report.spares_room && in_touch(member)) {
-            alarms.push_back("member " + std::to_string(member.number) +
-                             " has no room for a larger state");
+            alarms.push_back(make_alarm_about(member.number, AlarmCode::member_storage_full));
         }
     }
     if (const auto& faulty = replica_.faulty(); !faulty.empty()) {
-        alarms.push_back("the log's entry of slot " + std::to_string(faulty.begin()->number) +
-                         " is damaged; if nobody leads while all members run, see gaveld recover");
+        alarms.push_back(
+            make_alarm(AlarmCode::log_entry_corrupt, {{"slot", faulty.begin()->number}}));
     }
     if (auto alarm = rise_.alarm(now_, machine_.globals())) alarms.push_back(*std::move(alarm));
     if (auto alarm = alarm_of_clock()) alarms.push_back(*std::move(alarm));
     if (const auto source = sink_.source()) {
-        alarms.push_back("fetching a snapshot from member " + std::to_string(source->number));
+        alarms.push_back(make_alarm(AlarmCode::snapshot_fetching, {{"source", source->number}}));
     }
     if (const auto source = sink_.refused_from()) {
-        alarms.push_back("refused a snapshot from member " + std::to_string(source->number) +
-                         ": it is damaged, or not what its hash says");
+        alarms.push_back(make_alarm(AlarmCode::snapshot_rejected, {{"source", source->number}}));
     }
     for (const auto& [member, slot] : hashes_.differing()) {
-        alarms.push_back("the state differs from that of member " + std::to_string(member.number) +
-                         " at slot " + std::to_string(slot.number));
+        alarms.push_back(
+            make_alarm_about(member.number, AlarmCode::state_diverged, {{"slot", slot.number}}));
     }
     return alarms;
 }
 
-std::vector<std::string> Core::alarms_of_bounds() const {
-    std::vector<std::string> alarms;
-    const auto check = [&](const std::string& prefix, std::string_view what, std::uint64_t used,
-                           std::optional<std::uint64_t> limit) {
-        if (limit) add_alarm_of_use(alarms, quota_of(prefix, what), used, *limit);
+std::vector<Alarm> Core::alarms_of_bounds() const {
+    std::vector<Alarm> alarms;
+    const auto check = [&](const std::string& prefix, const std::string& resource,
+                           std::uint64_t used, std::optional<std::uint64_t> limit) {
+        if (!limit) return;
+        AlarmValues values{{"resource", resource}};
+        if (!prefix.empty()) values.emplace("prefix", prefix);
+        add_alarm_of_use(alarms,
+                         prefix.empty() ? AlarmCode::cluster_quota_usage : AlarmCode::quota_usage,
+                         used, *limit, std::move(values));
     };
     const auto& limits = machine_.limits();
     for (const auto& view : machine_.quotas()) {
@@ -204,16 +205,15 @@ std::vector<std::string> Core::alarms_of_bounds() const {
         check(prefix, "sessions", machine_.sessions().size(), bounds.sessions);
     }
     const auto keys = machine_.deduplication_use();
-    add_alarm_of_use(alarms, "the room for idempotency keys", keys.used, keys.capacity);
+    add_alarm_of_use(alarms, AlarmCode::idempotency_table_usage, keys.used, keys.capacity);
     return alarms;
 }
 
 std::string Core::why_not_ready() const {
-    if (has_left()) return "removed from the cluster: keep it running until it ends by itself";
+    if (has_left()) return "removed from the cluster: keep it running until it exits by itself";
     if (shutting_down_) return "shutting down";
     if (serves()) return needs_snapshot_ ? "fetching a snapshot" : "";
-    return lacks_majority() ? "no leader is known: no majority of the voters is heard"
-                            : "no leader is known";
+    return lacks_majority() ? "no leader is known: quorum lost" : "no leader is known";
 }
 
 api::MemberView Core::view_of(const statemachine::Member& member) const {
@@ -235,14 +235,14 @@ api::MemberView Core::view_of(const statemachine::Member& member) const {
     }
     view.compared = hashes_.equal_with(id).number;
     if (const auto found = reports_.find(id); found != reports_.end()) {
-        const auto& [report, at, lag, plight] = found->second;
+        const auto& [report, at, lag] = found->second;
         view.client_address = report.client_address;
         view.applied = report.applied;
         view.last_report = std::chrono::milliseconds(now_ - at);
         // A fresh report is compared with its own moment, or everybody would lag under load.
         view.lag = now_ - at <= overdue_ms ? lag : applied - std::min(applied, report.applied);
         view.durable = report.durable;
-        view.stands_still = plight.volume == VolumeState::unwritable;
+        view.stands_still = report.volume == VolumeState::unwritable;
         view.version = proto::without_levels(report.version);
     }
     if (const auto contact = contact_.find(id); contact != contact_.end())

@@ -42,41 +42,27 @@ statemachine::Machine begun_at(const statemachine::Machine& empty, Revision base
     return machine;
 }
 
-proto::MemberReport FoundingWord::as_report() const {
-    return {.hashes = {{.slot = static_cast<std::uint64_t>(kind), .hash = base}}};
-}
-
-std::optional<FoundingWord> FoundingWord::in(const proto::MemberReport& report) {
-    if (report.applied != 0 || report.hashes.size() != 1) return std::nullopt;
-    const auto [slot, told] = report.hashes.front();
-    for (const Kind each : {Kind::wish, Kind::verdict}) {
-        if (slot == static_cast<std::uint64_t>(each)) return FoundingWord{each, told};
-    }
-    return std::nullopt;
-}
-
-FoundingWord FoundingWord::verdict_of(const statemachine::Globals& globals) {
+proto::BootstrapBase decided_base(const statemachine::Globals& globals) {
     const auto& epoch = globals.epochs.front();
-    return {Kind::verdict, epoch.number == 1 ? epoch.first_slot - 1 : 0};
+    return {.is_decided = true, .base = epoch.number == 1 ? epoch.first_slot - 1 : 0};
 }
 
 Founding::Founding(paxos::MemberId self, std::size_t founders, Revision wish)
     : self_(self), founders_(founders), wishes_{{self, wish}} {}
 
-void Founding::on_report(paxos::MemberId from, const proto::MemberReport& report) {
-    const auto word = FoundingWord::in(report);
-    if (!word) {
-        // Its sender began at 0, or a quorum has chosen something beyond the base. Each quorum then
-        // has a member that knows the base, so nothing can be chosen below it.
-        if (!is_base(report.applied)) told_ = 0;
-        return;
-    }
-    if (word->base != 0 && !is_base(word->base)) return;
-    if (word->kind == FoundingWord::Kind::verdict) {
-        told_ = word->base;
+void Founding::on_base(paxos::MemberId from, const proto::BootstrapBase& message) {
+    if (message.base != 0 && !is_base(message.base)) return;
+    if (message.is_decided) {
+        told_ = message.base;
     } else if (from.number <= founders_) {
-        wishes_[from] = word->base;
+        wishes_[from] = message.base;
     }
+}
+
+void Founding::on_report(const proto::MemberReport& report) {
+    // Its sender began at 0, or a quorum has chosen something beyond the base. Each quorum then has
+    // a member that knows the base, so nothing can be chosen below it.
+    if (!is_base(report.applied)) told_ = 0;
 }
 
 std::optional<Revision> Founding::base() const {

@@ -20,19 +20,9 @@ statemachine::Revision base_at(statemachine::TimeMs wall, std::uint64_t random);
 // The state of the founders as if the slots up to `base` had held no command.
 statemachine::Machine begun_at(const statemachine::Machine& empty, statemachine::Revision base);
 
-// What founders tell each other. It travels as the hash of a slot at which no states are compared,
-// so that the release at 705a2b5 can read it, and does nothing with it.
-struct FoundingWord {
-    enum class Kind : std::uint8_t { wish = 1, verdict = 2 };
-    Kind kind{};
-    statemachine::Revision base{};
-
-    proto::MemberReport as_report() const;
-    static std::optional<FoundingWord> in(const proto::MemberReport& report);
-    // The answer to a wish, of a member that has begun. 0 also when the first epoch is forgotten:
-    // the founder then begins without a state, and fetches one.
-    static FoundingWord verdict_of(const statemachine::Globals& globals);
-};
+// Returns the response of a bootstrapped member to a proposal. Its base is also 0 once the first
+// epoch is forgotten; the initial member then starts without a state and fetches one.
+proto::BootstrapBase decided_base(const statemachine::Globals& globals);
 
 // A founder that has met all others and does not vote yet. It repeats its wish until it knows the
 // base. Member 1 alone decides, once it has the wishes of all, and tells nobody before the base is
@@ -43,8 +33,9 @@ public:
     // A wish of 0 has its way.
     Founding(paxos::MemberId self, std::size_t founders, statemachine::Revision wish);
 
-    FoundingWord wish() const { return {FoundingWord::Kind::wish, wishes_.at(self_)}; }
-    void on_report(paxos::MemberId from, const proto::MemberReport& report);
+    proto::BootstrapBase wish() const { return {.base = wishes_.at(self_)}; }
+    void on_base(paxos::MemberId from, const proto::BootstrapBase& message);
+    void on_report(const proto::MemberReport& report);
     std::optional<statemachine::Revision> base() const;
 
 private:

@@ -117,15 +117,14 @@ std::optional<statemachine::RaiseLevel> Rise::due(const Globals& globals) const 
     return statemachine::RaiseLevel{marked, globals.epochs.front().number};
 }
 
-std::optional<std::string> Rise::alarm(Tick now, const Globals& globals) const {
+std::optional<Alarm> Rise::alarm(Tick now, const Globals& globals) const {
     if (!open_since_ || now - *open_since_ < alarm_after_ms) return std::nullopt;
     if (wanted_ > globals.level) {
-        return "the rise to format level " + std::to_string(wanted_) +
-               " has begun and is not done: gavel upgrade tells what it waits for";
+        return make_alarm(AlarmCode::upgrade_incomplete, {{"level", wanted_}});
     }
     const FormatLevel known = known_by_all(globals);
     if (known <= globals.level) return std::nullopt;
-    return "all members know format level " + std::to_string(known) + ": run gavel upgrade";
+    return make_alarm(AlarmCode::upgrade_available, {{"level", known}});
 }
 
 }  // namespace gavel::core

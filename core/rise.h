@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "alarms/alarm.h"
 #include "paxos/types.h"
 #include "statemachine/commands.h"
 #include "statemachine/state.h"
@@ -56,7 +57,7 @@ public:
     bool is_awaited(paxos::Tick now, const statemachine::Globals& globals) const;
     // What a leader is to propose.
     std::optional<statemachine::RaiseLevel> due(const statemachine::Globals& globals) const;
-    std::optional<std::string> alarm(paxos::Tick now, const statemachine::Globals& globals) const;
+    std::optional<Alarm> alarm(paxos::Tick now, const statemachine::Globals& globals) const;
 
 private:
     struct Levels {

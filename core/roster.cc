@@ -73,17 +73,16 @@ bool is_gone(const Globals& globals, MemberNumber member) {
 std::optional<proto::Refusal> refusal_of(const Globals& globals, const proto::Hello& hello) {
     if (is_gone(globals, hello.member)) {
         return proto::Refusal{.reason = "member " + std::to_string(hello.member) +
-                                        " was removed from this cluster: its number is never used "
-                                        "again; to take part it has to join anew, empty" +
+                                        " was removed from this cluster, and member IDs are never "
+                                        "reused; rejoin it with an empty data directory" +
                                         mark_of_founding(globals),
                               .farewell = proto::Farewell::Why::removed};
     }
     const std::uint64_t recorded = recorded_incarnation(globals, hello.member);
     if (recorded != 0 && recorded != hello.incarnation) {
-        return proto::Refusal{
-            .reason =
-                "its data directory is not the one that this cluster knows it by: a member "
-                "that lost its directory has to be removed, and to join anew, empty"};
+        return proto::Refusal{.reason =
+                                  "its data directory is not the one registered with this cluster; "
+                                  "remove the member and rejoin it with an empty data directory"};
     }
     return std::nullopt;
 }

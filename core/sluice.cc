@@ -52,6 +52,7 @@ void Sluice::on_done(std::uint64_t ticket, paxos::Tick now) {
 // Beside light commands each heavy one is followed by a rest as long as it took. Its answer needs
 // only the journals of a majority: the slowest member, the log's tables and the states catch up
 // meanwhile. Many light commands would meet every stall of a disk, so the disks get more time then.
+// A pause never exceeds a quarter of the request timeout.
 void Sluice::tick(paxos::Tick now) {
     const std::uint64_t rests = light_until_ > now + company_ms ? rests_beside_many : 1;
     for (const Passage& passage : std::exchange(done_, {})) {

@@ -59,12 +59,13 @@ Result<InitialMember, ConfigError> own_entry(const Options& options,
     if (options.name) {
         const auto found = std::ranges::find(members, *options.name, &InitialMember::name);
         if (found != members.end()) return *found;
-        return ConfigError{"--initial-cluster does not name this member, '" + *options.name + "'"};
+        return ConfigError{"--initial-cluster does not include this member, '" + *options.name +
+                           "'"};
     }
     if (members.size() == 1) return members.front();
     if (const auto found = member_on_host(members, options.host_name)) return *found;
-    return ConfigError{"--initial-cluster names several members, and the host's name '" +
-                       options.host_name + "' picks none: say by --name which one this is"};
+    return ConfigError{"--initial-cluster lists several members, and none matches the host name '" +
+                       options.host_name + "'; set --name to select one"};
 }
 
 std::optional<InitialMember> own_entry_in_list(const Options& options) {
@@ -88,7 +89,8 @@ std::vector<InitialMember> in_lower_case(std::vector<InitialMember> members) {
 
 std::string made_with(const std::string& option, const std::string& kept,
                       const std::string& given) {
-    return "made with --" + option + " '" + kept + "', not '" + given + "'";
+    return "the data directory was created with --" + option + " '" + kept + "', not '" + given +
+           "'";
 }
 
 }  // namespace
@@ -115,8 +117,9 @@ Result<std::vector<InitialMember>, ConfigError> parse_initial_cluster(std::strin
         const std::string_view entry = rest.substr(0, comma);
         const auto equals = entry.find('=');
         if (equals == std::string_view::npos || !is_member_name(entry.substr(0, equals))) {
-            return ConfigError{"'" + std::string(entry) +
-                               "' is not NAME=HOST:PORT with 1 to 63 of a-z, 0-9 and '-' as name"};
+            return ConfigError{
+                "'" + std::string(entry) +
+                "' is not NAME=HOST:PORT, where NAME is 1 to 63 characters from a-z, 0-9 and '-'"};
         }
         auto address = parse_address(entry.substr(equals + 1));
         if (address.has_error()) return address.error();
@@ -128,7 +131,8 @@ Result<std::vector<InitialMember>, ConfigError> parse_initial_cluster(std::strin
         rest.remove_prefix(comma + 1);
     }
     if (members.size() > members_max) {
-        return ConfigError{"a cluster has 1 to 7 members, not " + std::to_string(members.size())};
+        return ConfigError{"a cluster must have 1 to 7 initial members, not " +
+                           std::to_string(members.size())};
     }
     std::ranges::sort(members, {}, &InitialMember::name);
     for (std::size_t i = 0; i < members.size(); ++i) {
@@ -225,7 +229,8 @@ Result<persistence::Identity, ConfigError> new_identity(const Options& options,
     if (own.has_error()) return own.error();
     if (options.peer_advertise && own->peer_address != *options.peer_advertise) {
         return ConfigError{"--peer-advertise " + to_string(*options.peer_advertise) +
-                           " is not the address that --initial-cluster gives '" + own->name + "'"};
+                           " differs from the address in --initial-cluster for '" + own->name +
+                           "'"};
     }
     const std::uint64_t alpha = options.alpha.value_or(alpha_default);
     return persistence::Identity{
@@ -275,24 +280,25 @@ std::optional<std::string> contradiction(const Options& options,
             const std::string at = to_string(member.peer_address);
             if (is_wildcard(member.peer_address) &&
                 kept.initial_cluster.find('=' + at) == std::string::npos)
-                return "--initial-cluster: nobody can dial " + at;
+                return "--initial-cluster: members cannot connect to the wildcard address " + at;
         }
         if (!std::ranges::equal(*given, founders_of(kept), {}, &InitialMember::name,
                                 &statemachine::Member::name)) {
             return made_with("initial-cluster", kept.initial_cluster, to_string(*given)) +
-                   ": only its addresses may change";
+                   "; only the addresses may change";
         }
     }
     if (options.peer_advertise && to_string(*options.peer_advertise) != kept.peer_address) {
         if (is_wildcard(*options.peer_advertise))
-            return "--peer-advertise: nobody can dial " + to_string(*options.peer_advertise);
+            return "--peer-advertise: members cannot connect to the wildcard address " +
+                   to_string(*options.peer_advertise);
         if (auto error = check_peer_address(*options.peer_advertise, "--peer-advertise"))
             return error->what;
     }
     if (options.cluster_token && !has_joined) {
         const auto members = parse_initial_cluster(kept.initial_cluster);
         if (cluster_id(*members, kept.alpha, *options.cluster_token) != kept.cluster_id) {
-            return "made with another --cluster-token";
+            return "the data directory was created with a different --cluster-token";
         }
     }
     return std::nullopt;

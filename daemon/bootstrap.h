@@ -34,6 +34,8 @@ std::string to_string(const std::vector<InitialMember>& members);
 std::vector<statemachine::Member> founders_of(const persistence::Identity& identity);
 
 // The same wherever it is computed; `token` tells clusters with equal members apart.
+// The ID is derived from the initial members, alpha and the cluster token. Member IDs follow the
+// order of the sorted names.
 std::string cluster_id(const std::vector<InitialMember>& members, std::uint64_t alpha,
                        std::string_view token);
 

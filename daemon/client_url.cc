@@ -1,13 +1,22 @@
 // ClientUrl of options.h. The fuzzers link it without the parsers of options.
 
+#include <algorithm>
+
 #include "daemon/options.h"
 
 namespace gavel::daemon {
 
 std::optional<ClientUrl> parse_client_url(std::string_view text) {
-    const bool is_secure = text.starts_with("https://");
-    if (!is_secure && !text.starts_with("http://")) return std::nullopt;
-    const auto address = parse_address(text.substr(text.find("://") + 3));
+    const auto scheme_end = text.find("://");
+    if (scheme_end == std::string_view::npos) return std::nullopt;
+    // A scheme is case-insensitive (RFC 3986, section 3.1).
+    std::string scheme(text.substr(0, scheme_end));
+    std::ranges::transform(scheme, scheme.begin(), [](char c) {
+        return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    });
+    const bool is_secure = scheme == "https";
+    if (!is_secure && scheme != "http") return std::nullopt;
+    const auto address = parse_address(text.substr(scheme_end + 3));
     return address ? std::optional(ClientUrl{*address, is_secure}) : std::nullopt;
 }
 

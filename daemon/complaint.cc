@@ -33,7 +33,7 @@ void complain(std::string_view what) {
 
 void remark(std::string_view what) {
     if (log::format() == log::Format::text) return complain(what);
-    log::warning(one_line(tls::without_secrets(std::string(what))));
+    log::write(log::startup_notice, {{"detail", what}});
 }
 
 }  // namespace gavel::daemon

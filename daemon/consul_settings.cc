@@ -17,7 +17,7 @@ std::optional<std::string> set_consul_listen(Options& options, const std::string
 std::optional<std::string> set_consul_datacenter(Options& options, const std::string& text) {
     constexpr std::string_view letters = "abcdefghijklmnopqrstuvwxyz0123456789-_";
     if (text.empty() || text.size() > 64 || text.find_first_not_of(letters) != std::string::npos)
-        return "1 to 64 of a-z, 0-9, '-' and '_'";
+        return "expected 1 to 64 characters from a-z, 0-9, '-' and '_'";
     options.http.consul.datacenter = text;
     return std::nullopt;
 }
@@ -26,7 +26,7 @@ std::optional<std::string> set_consul_ttl_min(Options& options, const std::strin
     using std::chrono::seconds;
     const auto ttl = api::parse_duration(text);
     if (!ttl || *ttl < seconds(1) || *ttl > seconds(3'600) || ttl->count() % 1'000 != 0)
-        return "whole seconds from 1s to 1h";
+        return "expected whole seconds from 1s to 1h";
     options.http.consul.session_ttl_min = std::chrono::floor<seconds>(*ttl);
     return std::nullopt;
 }
@@ -36,12 +36,15 @@ std::optional<std::string> set_consul_ttl_min(Options& options, const std::strin
 std::vector<Setting> consul_settings() {
     return {
         {"consul-listen", "HOST:PORT",
-         "where Consul's clients are served, as 127.0.0.1:8500; nowhere otherwise",
+         "Address for the Consul-compatible API, such as 127.0.0.1:8500. Default: disabled.",
          set_consul_listen,
          [](const Options& o) { return o.consul_listen ? to_string(*o.consul_listen) : ""; }},
-        {"consul-datacenter", "NAME", "the datacenter that they are told of, and may ask for",
+        {"consul-datacenter", "NAME",
+         "Datacenter name that the Consul-compatible API reports and accepts.",
          set_consul_datacenter, [](const Options& o) { return o.http.consul.datacenter; }},
-        {"consul-session-ttl-min", "D", "the shortest TTL of their sessions", set_consul_ttl_min,
+        {"consul-session-ttl-min", "DURATION",
+         "Minimum TTL of sessions created through the Consul-compatible API. Range: 1s to 1h.",
+         set_consul_ttl_min,
          [](const Options& o) { return api::format_duration(o.http.consul.session_ttl_min); }},
     };
 }

@@ -24,8 +24,8 @@ using persistence::StorageError;
 
 StorageError refusal_of_half_joined(const Options& options) {
     return {.what = options.data_dir.string() +
-                    ": a start of this member that was to join a cluster was cut short or refused; "
-                    "give it --join again, or use an empty directory",
+                    ": an earlier attempt to join a cluster was interrupted or rejected; start "
+                    "with --join again, or use an empty data directory",
             .is_final = true};
 }
 
@@ -42,8 +42,8 @@ Result<Newcomer, StorageError> newcomer_for(const Options& options) {
     if (!options.join.empty() && (was_joining || !is_founder(options) || cluster_runs(options))) {
         if (was_joining && is_founder(options)) {
             remark(options.data_dir.string() +
-                   ": an earlier start has asked to join, so this one founds no cluster; to found "
-                   "one, delete .joining there");
+                   ": an earlier start tried to join a cluster, so this member will not bootstrap "
+                   "one; to bootstrap, delete the file .joining in that directory");
         }
         auto joined = join_cluster(options);
         if (!joined) return StorageError{joined.error().what};
@@ -95,9 +95,9 @@ StorageError refusal_of_options(const Options& options, const Identity& kept,
     std::string what = options.data_dir.string() + ": " + reason;
     if (is_lone_founder(kept) && (options.initial_cluster || !options.join.empty())) {
         what +=
-            ". To keep its data, start this member without --initial-cluster and --join, give it "
-            "--peer-advertise, and let the others --join it. To give the data up, empty the "
-            "directory";
+            ". To keep its data, start this member with --peer-advertise and without "
+            "--initial-cluster and --join, then --join the other members to it. To discard its "
+            "data, empty the directory";
     }
     return {.what = std::move(what), .is_final = true};
 }
@@ -142,21 +142,24 @@ Result<Remedy, StorageError> remedy_for(const Options& options, const Misfit& mi
     const bool has_rival = is_lone && cluster_runs(options);
     const bool is_awaited = is_lone && !has_rival && is_first_in_join(options);
     // A probe that was cut short has told nothing, and no new directory would follow.
-    if (is_asked_to_stop()) return StorageError{"--join: ended before the cluster answered"};
+    if (is_asked_to_stop()) return StorageError{"--join: stopped before the cluster responded"};
     if ((!is_awaited || misfit.objection) && may_give_way(options, misfit.kept)) {
         const auto discarded = discard_if_unused(options.data_dir);
         if (!discarded) return discarded.error();
         if (*discarded) {
             remark(options.data_dir.string() +
-                   ": was made with other options, and nobody has used it: beginning anew");
+                   ": reinitialising the data directory, because it was created with different "
+                   "options and has never been used");
             return is_awaited ? Remedy::begin_alone : Remedy::begin_anew;
         }
     }
     if (misfit.objection) return refusal_of_options(options, misfit.kept, *misfit.objection);
     if (!misfit.is_alone) return Remedy::none;
-    const std::string why = "holds a cluster of its own, so it cannot --join another";
+    const std::string why =
+        "the data directory belongs to a single-member cluster, so this member cannot --join "
+        "another cluster";
     if (has_rival) return refusal_of_options(options, misfit.kept, why);
-    remark(options.data_dir.string() + ": " + why + "; it serves alone");
+    remark(options.data_dir.string() + ": " + why + "; continuing as a single-member cluster");
     return Remedy::none;
 }
 
@@ -219,7 +222,8 @@ std::optional<StorageError> check_directory(const Options& options) {
         auto lack = lack_of_first_token(options);
         if (lack && !joins) return lack;
         // Only the network tells whether a founder with --join founds or joins.
-        if (lack && is_founder(options)) remark(lack->what + "; a start can join, but not found");
+        if (lack && is_founder(options))
+            remark(lack->what + "; this member can join a cluster, but cannot bootstrap one");
         if (const auto error =
                 joins && !is_founder(options) ? check_joining(options) : std::nullopt)
             return StorageError{error->what};
@@ -229,7 +233,7 @@ std::optional<StorageError> check_directory(const Options& options) {
     if (!objection) return std::nullopt;
     StorageError refusal = refusal_of_options(options, seen->identity, *objection);
     if (may_give_way(options, seen->identity))
-        refusal.what += ". A start begins anew by itself only if nobody has used the directory";
+        refusal.what += ". A start reinitialises the directory only if it has never been used";
     return refusal;
 }
 

@@ -116,7 +116,7 @@ Result<HttpAnswer, HttpSilence> http_call(const Address& to, const std::string& 
            !is_asked_to_stop()) {
         io.run_for(std::chrono::milliseconds(50));
     }
-    if (!exchange.ended()) return HttpSilence{"no answer in time", exchange.has_written()};
+    if (!exchange.ended()) return HttpSilence{"timed out", exchange.has_written()};
     if (!exchange.trouble().empty()) return HttpSilence{exchange.trouble(), exchange.has_written()};
     return exchange.answer();
 }

@@ -44,7 +44,7 @@ ConfigError failed(const fs::path& file, const std::string& to_what) {
 
 Result<void, ConfigError> write_durably(const fs::path& file, const std::string& text) {
     const int opened = ::open(file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-    if (opened < 0) return failed(file, "made");
+    if (opened < 0) return failed(file, "created");
     const bool whole = ::write(opened, text.data(), text.size()) == std::ssize(text);
     const bool durable = whole && ::fsync(opened) == 0;
     const auto error = failed(file, "written");
@@ -83,7 +83,7 @@ std::string reason_in(const HttpAnswer& response) {
 }
 
 ConfigError no_answer_of_ours() {
-    return {"the answer is not one of a gaveld that knows how to be joined"};
+    return {"unexpected response: the server is not a gaveld that supports --join"};
 }
 
 std::uint64_t number_in(const json& object, const char* field, std::uint64_t max) {
@@ -113,9 +113,10 @@ Result<Newcomer, ConfigError> newcomer_from(const std::string& body,
         identity.initial_cluster = told.at("initial_cluster").get<std::string>();
         identity.format_level = number_in(told, "format_level", std::uint64_t{1} << 32);
         if (identity.format_level > statemachine::newest_level) {
-            return ConfigError{
-                "the cluster is at format level " + std::to_string(identity.format_level) +
-                ", this gaveld knows level " + std::to_string(statemachine::newest_level)};
+            return ConfigError{"the cluster is at format level " +
+                               std::to_string(identity.format_level) +
+                               ", but this gaveld supports levels up to " +
+                               std::to_string(statemachine::newest_level)};
         }
         std::map<paxos::MemberId, Address> contacts;
         for (const auto& member : told.at("members")) {
@@ -173,7 +174,7 @@ std::optional<HttpSilence> doubt_of(const Options& options, const Address& membe
     const bool is_alone = members.is_array() && members.size() == 1 && members[0].is_object() &&
                           members[0].value("member_id", json()) == 1;
     if (!is_alone) return std::nullopt;
-    return HttpSilence{"it is a cluster of one, and not that of --initial-cluster"};
+    return HttpSilence{"it is a single-member cluster, not the cluster of --initial-cluster"};
 }
 
 // A 4xx is the cluster's word, but for "too many requests". A proxy before a dead member says 502.
@@ -231,10 +232,11 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
                 (lacks_invitation && !was_joining);
             if (is_founder(options) && is_unregistered)
                 static_cast<void>(forget_registration(options.data_dir));
-            return ConfigError{"--join: " + url + " says no: " + reason +
-                               (lacks_invitation ? "; gavel member invite " + identity.name +
-                                                       " makes an invitation for --join-token-file"
-                                                 : "")};
+            return ConfigError{"--join: " + url + " rejected the request: " + reason +
+                               (lacks_invitation
+                                    ? "; create a join token with 'gavel member invite " +
+                                          identity.name + "' and pass it with --join-token-file"
+                                    : "")};
         }
         if (!is_asked_to_stop() && std::exchange(said[at], reason) != reason) {
             remark("waiting to join through " + url + ": " + reason);
@@ -242,7 +244,7 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
         if (is_asked_to_stop(join_pause / said.size())) {
             // No cluster has heard of it, so other options may still make it a founder.
             if (!may_be_registered) static_cast<void>(forget_registration(options.data_dir));
-            return ConfigError{"--join: ended before the cluster answered"};
+            return ConfigError{"--join: stopped before the cluster responded"};
         }
     }
 }
@@ -251,7 +253,8 @@ std::optional<ConfigError> check_joining(const Options& options) {
     const auto address = own_peer_address(options);
     if (!address) return address.error();
     if (is_wildcard(*address))
-        return ConfigError{"--peer-advertise: nobody can dial " + to_string(*address)};
+        return ConfigError{"--peer-advertise: members cannot connect to the wildcard address " +
+                           to_string(*address)};
     if (!options.joins_by_tls) return std::nullopt;
     const auto keyring = keyring_to_join(options.tls);
     return keyring ? std::nullopt : std::optional(keyring.error());

@@ -44,6 +44,8 @@ class LateFounder {
 public:
     explicit LateFounder(const Options& options) : options_(options) {}
     // To be asked again and again.
+    // After three ready responses in a row, the member empties its directory and exits with code 1.
+    // If it has met all other initial members, it only exits.
     bool has_missed_the_founding();
 
 private:

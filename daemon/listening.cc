@@ -16,8 +16,8 @@ namespace gavel::daemon {
 namespace {
 
 std::string why_not_here(const net::Known& known) {
-    if (!known.addresses.empty()) return "the name leads to no address of this machine";
-    return known.trouble.empty() ? "the name server does not answer" : known.trouble;
+    if (!known.addresses.empty()) return "the name does not resolve to an address of this host";
+    return known.trouble.empty() ? "the DNS server does not respond" : known.trouble;
 }
 
 }  // namespace
@@ -61,13 +61,13 @@ Result<void, ConfigError> can_listen_at(const std::string& socket) {
 
 void warn_of_listener(std::string_view option, const Address& given,
                       const std::vector<Address>& bound) {
-    const auto warn = [&](const char* what) {
-        log::warning(what, {{"option", option}, {"address", to_string(bound.front())}});
+    const auto warn = [&](const log::Event& event) {
+        log::write(event, {{"option", option}, {"address", to_string(bound.front())}});
     };
     if (std::ranges::none_of(bound, net::is_here)) {
-        warn("this machine does not have the address yet: nobody is served there until it does");
+        warn(log::address_not_assigned);
     } else if (!is_loopback(given) && std::ranges::all_of(bound, is_loopback)) {
-        warn("the name stands for loopback here: only this machine reaches it");
+        warn(log::address_is_loopback);
     }
 }
 

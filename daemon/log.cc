@@ -136,9 +136,9 @@ private:
     }
 
     void say_dropped(std::uint64_t count) {
-        const std::array fields{Field("lines", count)};
-        Rendered line = render(format_, {std::chrono::system_clock::now(), Level::warning,
-                                         "log lines were dropped", fields});
+        const std::array fields{Field("lines", count), Field("event", log_lines_dropped.name)};
+        Rendered line = render(format_, {std::chrono::system_clock::now(), log_lines_dropped.level,
+                                         log_lines_dropped.message, fields});
         write_out(format_, line);
     }
 
@@ -188,18 +188,15 @@ std::optional<Format> format_from(std::string_view name) {
     return std::nullopt;
 }
 
-void add(Level at, std::string_view message, Fields fields) {
+void write_at(Level at, const Event& event, Fields fields) {
     if (at < lowest.load(std::memory_order_relaxed)) return;
     // A field may quote whatever a client sent.
-    std::vector<Field> told(fields);
-    for (Field& field : told) field.value = tls::without_secrets(std::move(field.value));
-    writer().take({std::chrono::system_clock::now(), at, message, told});
+    for (Field& field : fields) field.value = tls::without_secrets(std::move(field.value));
+    fields.emplace_back("event", event.name);
+    writer().take({std::chrono::system_clock::now(), at, event.message, fields});
 }
 
-void debug(std::string_view message, Fields fields) { add(Level::debug, message, fields); }
-void info(std::string_view message, Fields fields) { add(Level::info, message, fields); }
-void warning(std::string_view message, Fields fields) { add(Level::warning, message, fields); }
-void error(std::string_view message, Fields fields) { add(Level::error, message, fields); }
+void write(const Event& event, Fields fields) { write_at(event.level, event, std::move(fields)); }
 
 bool add_at_any_level(const Line& line, bool yields) {
     return writer().take(line, yields ? queued_lines_max / 2 : queued_lines_max);

@@ -3,12 +3,14 @@
 #include <chrono>
 #include <concepts>
 #include <cstdint>
-#include <initializer_list>
+
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "daemon/log_events.h"
 
 // The member's diary: one line per event, with named fields. Never holds values of keys, nor tokens
 // of access; control characters arrive escaped.
@@ -19,7 +21,6 @@
 // written at once by the caller. Any thread may log.
 namespace gavel::daemon::log {
 
-enum class Level : std::uint8_t { debug, info, warning, error };
 enum class Format : std::uint8_t { text, json, journal };
 
 std::string_view to_string(Level level);
@@ -42,13 +43,11 @@ struct Field {
     Field(std::string_view field, Number number)
         : name(field), value(std::to_string(number)), quoted(false) {}
 };
-using Fields = std::initializer_list<Field>;
+using Fields = std::vector<Field>;
 
-void add(Level at, std::string_view message, Fields fields);
-void debug(std::string_view message, Fields fields = {});
-void info(std::string_view message, Fields fields = {});
-void warning(std::string_view message, Fields fields = {});
-void error(std::string_view message, Fields fields = {});
+// Logs the event with these fields, followed by the field `event`.
+void write(const Event& event, Fields fields = {});
+void write_at(Level at, const Event& event, Fields fields);
 
 // Of the lines before start().
 void set_format(Format format);

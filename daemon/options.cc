@@ -12,6 +12,7 @@
 #include <sstream>
 
 #include "base/command_line.h"
+#include "daemon/option_paths.h"
 #include "daemon/settings.h"
 #include "daemon/version.h"
 #include "statemachine/levels.h"
@@ -24,11 +25,7 @@ namespace {
 
 constexpr std::string_view variable_prefix = "GAVELD_";
 
-// The text of an option and where it was found, for messages.
-struct Given {
-    std::string text{};
-    std::string where{};
-};
+using Given = GivenOption;
 using GivenTexts = std::map<std::string, Given>;
 
 std::string variable_of(const std::string& name) {
@@ -52,40 +49,60 @@ struct CommandLine {
     std::optional<std::string> print{};
 };
 
+std::string help_text() {
+    return R"(gaveld runs one member of a Gavel cluster, a lock and configuration service.
+
+Usage:
+  gaveld [OPTIONS]
+  gaveld recover [OPTIONS]
+
+)" + wrap_text(option_syntax(), "", 100) +
+           render_help(option_help()) + R"(
+Examples:
+  # Run a single-member cluster on the loopback interface.
+  gaveld --data-dir data
+
+  # Run the first of three members on a trusted network.
+  gaveld --name n1 --data-dir /var/lib/gavel --insecure-listen \
+      --listen 10.0.0.1:7400 --peer-listen 10.0.0.1:7500 \
+      --initial-cluster n1=10.0.0.1:7500,n2=10.0.0.2:7500,n3=10.0.0.3:7500
+
+  # Add a fourth member to that cluster.
+  gaveld --name n4 --data-dir /var/lib/gavel --insecure-listen \
+      --listen 10.0.0.4:7400 --peer-listen 10.0.0.4:7500 --join http://10.0.0.1:7400
+
+  # Validate a configuration file.
+  gaveld --config /etc/gavel/gaveld.toml --check-config
+
+To restore a backup, or to recover from a permanent loss of quorum, see gaveld recover --help.
+)";
+}
+
 Result<CommandLine, ConfigError> parse_arguments(std::span<const std::string> arguments) {
     CommandLine line;
-    CLI::App app("gaveld: a member of a Gavel cluster, the lock and configuration service");
-    app.get_formatter()->column_width(44);
-    app.footer("When a majority is lost for good: gaveld recover --help");
-    const Options defaults;
+    CLI::App app;
     std::map<std::string, std::string> texts;
     for (const auto& setting : settings()) {
-        const std::string standard = setting.show(defaults);
-        const std::string help =
-            setting.help + (standard.empty() || setting.is_switch() ? "" : " [" + standard + "]");
         if (setting.is_switch()) {
-            app.add_flag("--" + setting.name + "{true}", texts[setting.name], help);
+            app.add_flag("--" + setting.name + "{true}", texts[setting.name], setting.help);
         } else {
-            app.add_option("--" + setting.name, texts[setting.name], help)->type_name(setting.type);
+            app.add_option("--" + setting.name, texts[setting.name])->type_name(setting.type);
         }
     }
-    app.add_option("--config", line.config, "a TOML file with any of these options")
-        ->type_name("FILE");
-    app.add_flag("--print-config", line.print_config,
-                 "show each value and where it came from, then end");
-    app.add_flag("--check-config", line.check_config,
-                 "check the options, their files and the data directory, then end");
+    app.add_option("--config", line.config)->type_name("FILE");
+    app.add_flag("--print-config", line.print_config);
+    app.add_flag("--check-config", line.check_config);
     app.set_version_flag("--version", "gaveld " + std::string(version()) + " (format level " +
                                           std::to_string(statemachine::newest_level) + ")");
     try {
         parse_command_line(app, arguments);
     } catch (const CLI::CallForHelp&) {
-        line.print = app.help("gaveld");
+        line.print = help_text();
     } catch (const CLI::CallForVersion&) {
         line.print = app.version() + '\n';
     } catch (const CLI::ParseError& error) {
         if (std::ranges::any_of(arguments, tls::holds_pem)) {
-            return ConfigError{"give the name of a file, not its content"};
+            return ConfigError{"expected the path of a file, not its content"};
         }
         return ConfigError{std::string(error.what()) + " (see gaveld --help)"};
     }
@@ -116,8 +133,8 @@ Result<GivenTexts, ConfigError> read_environment(const Environment& environment)
         if (!variable.starts_with(variable_prefix) || text.empty()) continue;
         const auto known = names.find(variable);
         if (known == names.end() && is_of_a_service(variable, text)) continue;
-        if (known == names.end()) return ConfigError{variable + ": no option has this name"};
-        given[known->second] = {text, variable};
+        if (known == names.end()) return ConfigError{variable + ": unknown option"};
+        given[known->second] = {text, variable, OptionSource::environment};
     }
     return given;
 }
@@ -147,35 +164,59 @@ bool is_utf16(const std::string& path) {
     return zeros == 1 || zeros == 2;
 }
 
+// The parser takes an unquoted string for a malformed number or time, and reports that instead.
+std::optional<std::string> explain_unquoted_value(const std::string& path, std::size_t number) {
+    std::ifstream file(path);
+    std::string line;
+    for (std::size_t read = 0; read < number; ++read) {
+        if (!std::getline(file, line)) return std::nullopt;
+    }
+    line.erase(std::min(line.find('#'), line.size()));
+    std::erase_if(line, [](char c) { return c == ' ' || c == '\t' || c == '\r'; });
+    const auto equals = line.find('=');
+    const Setting* setting = find_setting(line.substr(0, equals));
+    if (equals == std::string::npos || setting == nullptr) return std::nullopt;
+    const std::string value = line.substr(equals + 1);
+    const bool needs_no_quotes = value == "true" || value == "false" ||
+                                 value.find_first_not_of("0123456789[],") == std::string::npos;
+    if (needs_no_quotes || value.find_first_of("\"'") != std::string::npos) return std::nullopt;
+    if (setting->is_switch()) return setting->name + ": expected true or false";
+    return setting->name + ": the value must be in quotes: " + setting->name + " = \"...\"";
+}
+
 Result<GivenTexts, ConfigError> read_file(const std::string& path) {
     toml::table table;
     std::error_code unknown;
     if (std::filesystem::is_directory(path, unknown)) return ConfigError{path + ": is a directory"};
     if (std::filesystem::is_fifo(path, unknown)) {
-        return ConfigError{path + ": is a pipe; a file is needed, for SIGHUP reads it again"};
+        return ConfigError{
+            path +
+            ": is a pipe; the configuration must be a regular file, because SIGHUP reads it again"};
     }
     if (::access(path.c_str(), R_OK) != 0 && errno == EACCES) {
-        return ConfigError{path + ": the user of gaveld may not read it"};
+        return ConfigError{path + ": permission denied for the user that runs gaveld"};
     }
     try {
         table = toml::parse_file(path);
     } catch (const toml::parse_error& error) {
-        if (is_utf16(path)) return ConfigError{path + ": is in UTF-16; save it as UTF-8"};
+        if (is_utf16(path)) return ConfigError{path + ": is encoded in UTF-16; save it as UTF-8"};
         const auto at = error.source().begin;
-        return ConfigError{path + (at ? ":" + std::to_string(at.line) : "") + ": " +
-                           std::string(error.description())};
+        return ConfigError{
+            path + (at ? ":" + std::to_string(at.line) : "") + ": " +
+            explain_unquoted_value(path, at.line).value_or(std::string(error.description()))};
     }
     GivenTexts given;
     for (const auto& [key, node] : table) {
         const std::string name(key.str());
         const std::string where =
             path + ":" + std::to_string(key.source().begin.line) + ": " + name;
-        if (find_setting(name) == nullptr) return ConfigError{where + ": no option has this name"};
+        if (find_setting(name) == nullptr) return ConfigError{where + ": unknown option"};
         const auto text = text_of_toml(node);
         if (!text)
             return ConfigError{where +
-                               ": a text, a whole number, true, false or a list of the first two"};
-        given[name] = {*text, where};
+                               ": expected a string, an integer, true, false, or an array of "
+                               "strings and integers"};
+        given[name] = {*text, where, OptionSource::file};
     }
     return given;
 }
@@ -230,37 +271,40 @@ std::string name_of_host() {
 Result<void, ConfigError> check_together(const Options& options) {
     if (options.data_dir.empty()) {
         return ConfigError{
-            "--data-dir: needed; it was given empty, or there is neither STATE_DIRECTORY nor HOME"};
+            "--data-dir is required: it is empty, or neither STATE_DIRECTORY nor HOME is set to "
+            "provide a default"};
     }
     if (options.protocol.election_timeout_ms < 2 * options.protocol.heartbeat_ms) {
-        return ConfigError{"--election-timeout: at least twice --heartbeat, or no leader lasts"};
+        return ConfigError{"--election-timeout must be at least twice --heartbeat"};
     }
     if (!options.join.empty() && !options.initial_cluster &&
         (options.alpha || options.cluster_token)) {
         return ConfigError{
-            "--join goes without --alpha and --cluster-token, unless there is --initial-cluster: a "
-            "cluster that runs has them already"};
+            "--join cannot be combined with --alpha or --cluster-token unless --initial-cluster is "
+            "set: a joining member gets both from the cluster"};
     }
     if (!options.join.empty() && options.initial_cluster &&
         entries_of(*options.initial_cluster).size() == 1) {
         return ConfigError{
-            "--join goes without an --initial-cluster of one: that member would found a second "
-            "cluster when it has lost its directory"};
+            "--join cannot be combined with an --initial-cluster of one member: after losing its "
+            "data directory, that member would bootstrap a second cluster"};
     }
     if (options.listen == options.peer_listen) {
-        return ConfigError{"--listen and --peer-listen are the same: " + to_string(options.listen)};
+        return ConfigError{"--listen and --peer-listen must differ, but both are " +
+                           to_string(options.listen)};
     }
     if (options.consul_listen == options.listen || options.consul_listen == options.peer_listen) {
-        return ConfigError{"--consul-listen needs a port of its own: " +
-                           to_string(*options.consul_listen) + " is that of another listener"};
+        return ConfigError{"--consul-listen needs its own port: " +
+                           to_string(*options.consul_listen) + " is used by another listener"};
     }
     if (!options.access.first_token_file.empty() && !options.access.is_required) {
-        return ConfigError{"--first-token-file: only with --require-access"};
+        return ConfigError{"--first-token-file requires --require-access"};
     }
     if (!options.access.join_token_file.empty() && !options.joins_by_tls &&
         !std::ranges::all_of(options.join, is_loopback)) {
         return ConfigError{
-            "--join-token-file: a token goes to another machine only by --join https://…"};
+            "--join-token-file requires --join https://…, because a join token is not sent to "
+            "another host without TLS"};
     }
     return check_tls(options);
 }
@@ -276,7 +320,11 @@ std::string render_config(const Options& options, const GivenTexts& given, const
     std::ostringstream out;
     if (!config.text.empty()) out << "# read " << config.text << " (" << config.where << ")\n";
     for (const auto& setting : settings()) {
-        const std::string text = setting.show(options);
+        std::string text = setting.show(options);
+        // In a file, a relative path would no longer refer to the working directory.
+        std::error_code ignored;
+        if (setting.is_path() && !text.empty())
+            text = std::filesystem::absolute(text, ignored).string();
         const auto found = given.find(setting.name);
         const std::string value = setting.is_switch() ? text : toml_string(text);
         // A member that joins or has its directory gets these from there, not from the default.
@@ -294,12 +342,35 @@ Result<void, ConfigError> set_all(const GivenTexts& given, Options& options) {
     for (const auto& setting : settings()) {
         const auto found = given.find(setting.name);
         if (found == given.end()) continue;
-        const auto& [text, where] = found->second;
+        const auto& [text, where, source] = found->second;
         if (const auto wrong = setting.set(options, text)) {
             const bool may_be_a_key = tls::holds_pem(text);
-            return ConfigError{where + ": '" + (may_be_a_key ? "-----BEGIN…" : text) +
-                               "' is not right: " + *wrong};
+            return ConfigError{
+                where + ": '" + (may_be_a_key ? "-----BEGIN…" : text) +
+                "' is invalid: " + environment_file_mistake(found->second).value_or(*wrong)};
         }
+    }
+    return {};
+}
+
+// Resolves the paths in `options`. Those that `stronger` overrides will not be used, so the file
+// system is not consulted for them.
+Result<void, ConfigError> resolve_paths(GivenTexts& options, const GivenTexts& stronger,
+                                        const PathBases& bases, std::vector<std::string>& notices) {
+    for (auto& [name, given] : options) {
+        const Setting* setting = find_setting(name);
+        if (setting == nullptr || !setting->is_path()) continue;
+        // Earlier versions accepted only absolute paths for the socket.
+        if (stronger.contains(name) || setting->is_socket()) {
+            const auto path = resolve_path(given, bases);
+            if (!path && !stronger.contains(name)) return path.error();
+            if (path) given.text = *path;
+            continue;
+        }
+        const auto resolved = resolve_or_keep_path(given, bases, setting->is_directory());
+        if (!resolved) return resolved.error();
+        given.text = resolved->path;
+        if (resolved->notice) notices.push_back(*resolved->notice);
     }
     return {};
 }
@@ -335,9 +406,27 @@ Result<Invocation, ConfigError> parse_options(std::span<const std::string> argum
         config = named->second;
     }
     if (config.text.empty()) config = standard_config(environment);
+    Invocation invocation{.only_checks = line->check_config};
+    std::vector<std::string>& notices = invocation.options.notices;
+    PathBases bases{.home = value_in(environment, "HOME")};
+    const auto config_path = resolve_or_keep_path(config, bases, false);
+    if (!config_path) return config_path.error();
+    if (config_path->notice) notices.push_back(*config_path->notice);
+    config.text = config_path->path;
+    std::error_code ignored;
+    // Links are resolved, so that `..` has one meaning. The file itself may be a link into a
+    // directory that is replaced, as in a Kubernetes ConfigMap.
+    bases.config_directory = std::filesystem::absolute(config.text, ignored).parent_path();
+    if (auto real = std::filesystem::canonical(bases.config_directory, ignored); !real.empty())
+        bases.config_directory = std::move(real);
+
     GivenTexts given = line->given;  // What is there already stays: insert() replaces nothing.
+    if (const auto resolved = resolve_paths(given, {}, bases, notices); !resolved)
+        return resolved.error();
     // What is given elsewhere, too, and so does not count, is checked all the same.
-    const auto add = [&given](const GivenTexts& weaker) {
+    const auto add = [&](GivenTexts weaker) {
+        if (auto resolved = resolve_paths(weaker, given, bases, notices); !resolved)
+            return resolved;
         Options unused;
         given.insert(weaker.begin(), weaker.end());
         return set_all(weaker, unused);
@@ -349,7 +438,6 @@ Result<Invocation, ConfigError> parse_options(std::span<const std::string> argum
         if (const auto added = add(*from_file); added.has_error()) return added.error();
     }
 
-    Invocation invocation{.only_checks = line->check_config};
     invocation.options.host_name = name_of_host();
     invocation.options.has_distinct_exit_codes =
         value_in(environment, "GAVEL_EXIT_CODES") == "distinct";

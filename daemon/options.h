@@ -21,7 +21,7 @@
 
 namespace gavel::daemon {
 
-// What an operator may set. docs/operating.md has the table.
+// What an operator may set. daemon/settings.cc describes each option.
 struct Options {
     // Who this member is. Kept in the data directory when that is made; what is given later must
     // agree with it, but for addresses. None: not given.
@@ -34,6 +34,8 @@ struct Options {
     std::optional<std::string> join_as{};  // None: as it was registered, and else a voter.
     bool begins_by_clock = true;  // A cluster that this member founds; false: at revision 1.
 
+    // Warnings about the options, which the start reports once the log format is known.
+    std::vector<std::string> notices{};
     std::string host_name{};  // Of this machine; no option.
     // A start that can never succeed exits with 78. Released scripts expect 1, so the unit asks.
     bool has_distinct_exit_codes = false;

@@ -10,16 +10,16 @@ void log_request(bool logs_traces, const api::AccessRecord& request) {
     const Traceparent trace = parse_traceparent(request.traceparent).value_or(Traceparent{});
     const auto level = logs_traces && trace.is_sampled ? log::Level::info : log::Level::debug;
     if (level < log::level()) return;
-    log::add(level, "request",
-             {{"method", request.method},
-              {"target", request.target},
-              {"status", request.status},
-              {"took_us", request.took.count()},
-              {"revision", request.revision},
-              {"request_id", request.request_id},
-              {"traceparent", request.traceparent},
-              {"trace_id", trace.trace_id},
-              {"parent_id", trace.parent_id}});
+    log::write_at(level, log::request,
+                  {{"method", request.method},
+                   {"target", request.target},
+                   {"status", request.status},
+                   {"took_us", request.took.count()},
+                   {"revision", request.revision},
+                   {"request_id", request.request_id},
+                   {"traceparent", request.traceparent},
+                   {"trace_id", trace.trace_id},
+                   {"parent_id", trace.parent_id}});
 }
 
 }  // namespace gavel::daemon

@@ -77,8 +77,8 @@ std::uint64_t bytes_beyond_a_map(const Options& options) {
 
 void warn_of_a_small_map(const char* option, std::uint64_t bytes, std::uint64_t advised) {
     if (bytes >= advised) return;
-    log::warning("a map is small: heavy load will be slowed down",
-                 {{"option", option}, {"bytes", bytes}, {"advised_bytes", advised}});
+    log::write(log::map_too_small,
+               {{"option", option}, {"bytes", bytes}, {"advised_bytes", advised}});
 }
 
 int refuse(const std::string& what) {
@@ -96,9 +96,9 @@ int refuse(const Options& options, const persistence::StorageError& error) {
 // full volume that copies on write.
 extern "C" void end_for_want_of_a_page(int) {
     persistence::end_process(
-        "gaveld: a page of the data directory cannot be read. If its volume is full, make room and "
-        "start again. Otherwise its disk fails, or a file is damaged: remove this member and let "
-        "it join anew, empty.\n");
+        "gaveld: cannot read a page of the data directory. If the volume is full, free disk space "
+        "and restart. Otherwise the disk is failing or a file is corrupt; remove this member and "
+        "rejoin it with an empty data directory.\n");
 }
 
 // What is damaged in a page may lead LMDB anywhere. While the stores are read whole that is what a
@@ -225,7 +225,7 @@ NodeResult open_node(const Options& options, const std::vector<Address>& peer_li
     of_node.audit_alarms = options.http.access.alarms;
     of_node.other_alarms = [of_tls = options.http.tls.status,
                             of_audit = options.http.access.alarms] {
-        std::vector<std::string> alarms = of_audit();
+        std::vector<Alarm> alarms = of_audit();
         if (of_tls) std::ranges::move(of_tls().alarms, std::back_inserter(alarms));
         return alarms;
     };
@@ -241,11 +241,11 @@ void reload(const Options& given, const ReadOptionsAgain& read_again, Wires& wir
     if (again) {
         log::set_level(again->options.log_level);
         wires.reload(again->options.tls);
-        log::info("reloaded", {{"log_level", to_string(again->options.log_level)}});
+        log::write(log::reloaded, {{"log_level", to_string(again->options.log_level)}});
         for (const std::string& name : changes_that_need_a_restart(given, again->options))
-            log::warning("a changed option needs a restart", {{"option", name}});
+            log::write(log::restart_required, {{"option", name}});
     } else {
-        log::warning("not reloaded", {{"reason", again.error().what}});
+        log::write(log::reload_failed, {{"reason", again.error().what}});
     }
     notify::ready();
 }
@@ -279,7 +279,7 @@ End wait_for_the_end(const Options& options, const Node& node, const ReadOptions
             continue;
         }
         if (signal == removed_signal && sender.si_pid != ::getpid()) {
-            log::warning("SIGUSR1 is ignored; SIGHUP reloads, and SIGTERM stops");
+            log::write(log::signal_ignored);
             continue;
         }
         if (signal == SIGHUP) {
@@ -287,8 +287,8 @@ End wait_for_the_end(const Options& options, const Node& node, const ReadOptions
             reload(options, read_again, wires);
             continue;
         }
-        log::info("stopping", {signal == removed_signal ? log::Field("reason", "removed")
-                                                        : log::Field("signal", signal)});
+        log::write(log::stopping, {signal == removed_signal ? log::Field("reason", "removed")
+                                                            : log::Field("signal", signal)});
         // Whoever asks twice does not want to wait; that the member was removed is no second time.
         sigset_t impatient;
         sigemptyset(&impatient);
@@ -305,7 +305,7 @@ End wait_for_the_end(const Options& options, const Node& node, const ReadOptions
 void drain(Node& node, milliseconds time) {
     if (time == milliseconds(0)) return;
     node.announce_stop();
-    log::info("draining: not ready, and serving", {{"for", api::format_duration(time)}});
+    log::write(log::draining, {{"for", api::format_duration(time)}});
     std::this_thread::sleep_for(time);
 }
 
@@ -315,13 +315,16 @@ int give_up_founding(const Options& options) {
                                ? Result<bool, persistence::StorageError>(false)
                                : discard_if_unused(options.data_dir);
     if (!discarded) return refuse(options, discarded.error());
-    return refuse(std::string("a cluster runs at --join, and this founder cannot take part: ") +
-                  (*discarded ? "its next start joins" : "look at the logs of the others"));
+    return refuse(std::string("a cluster is already running at --join, and this initial member "
+                              "cannot take part in it: ") +
+                  (*discarded ? "it will join the cluster at its next start"
+                              : "check the logs of the other members"));
 }
 
 }  // namespace
 
 int check_service(const Options& options) {
+    for (const std::string& notice : options.notices) complain(notice);
     std::signal(SIGBUS, end_for_want_of_a_page);
     const auto wires = Wires::open(options.tls);
     if (!wires) return refuse(wires.error().what);
@@ -344,6 +347,7 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     make_room_for_connections(options.http);
     options.http.access_log = std::bind_front(log_request, options.logs_traces);
     log::set_format(options.log_format.value_or(log::format_for_stderr()));
+    for (const std::string& notice : options.notices) remark(notice);
     allow_own_names(options);
     const auto wires = Wires::open(options.tls);
     if (!wires) return refuse(wires.error().what);
@@ -385,19 +389,19 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
         (*node)->start();
     }
     server->start();
-    log::info("serving", {{"version", version()},
-                          {"listen", to_string(options.listen)},
-                          {"peer_listen", to_string(options.peer_listen)},
-                          {"data_dir", options.data_dir.string()},
-                          {"max_connections", options.http.connections_max},
-                          {"applied", (*node)->applied()}});
-    if (!socket) log::warning("there is no Unix socket", {{"reason", socket.error().what}});
+    log::write(log::serving, {{"version", version()},
+                              {"listen", to_string(options.listen)},
+                              {"peer_listen", to_string(options.peer_listen)},
+                              {"data_dir", options.data_dir.string()},
+                              {"max_connections", options.http.connections_max},
+                              {"applied", (*node)->applied()}});
+    if (!socket) log::write(log::socket_unavailable, {{"reason", socket.error().what}});
     warn_of_a_small_map("--log-map-size", options.log_map_bytes, log_map_bytes_advised);
     warn_of_a_small_map("--state-map-size", options.state_map_bytes, state_map_bytes_advised);
     warn_of_listener("--listen", options.listen, for_clients);
     warn_of_listener("--peer-listen", options.peer_listen, for_peers);
     if (options.consul_listen) {
-        log::info("serving Consul's API", {{"listen", to_string(*options.consul_listen)}});
+        log::write(log::serving_consul, {{"listen", to_string(*options.consul_listen)}});
         warn_of_listener("--consul-listen", *options.consul_listen, listeners.back());
     }
     notify::ready();
@@ -409,7 +413,7 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     (*node)->hand_over(hand_over_patience);
     server->stop(drain_bound);
     (*node)->stop();
-    log::info("stopped");
+    log::write(log::stopped);
     int code = 0;
     if (end == End::missed_the_founding) {
         server.reset();

@@ -62,6 +62,10 @@ std::string between(const std::string& low, const std::string& high) {
     return "from " + low + " to " + high;
 }
 
+std::string with_range(std::string help, const std::string& low, const std::string& high) {
+    return std::move(help) + " Range: " + low + " to " + high + '.';
+}
+
 // A field of Options, which may stand within its `http`.
 template <class Field>
 using Get = Field& (*)(Options&);
@@ -75,11 +79,12 @@ template <class Number>
 Setting count(std::string name, std::string help, Get<Number> get, Number low, Number high) {
     return {.name = std::move(name),
             .type = "N",
-            .help = std::move(help),
+            .help = with_range(std::move(help), std::to_string(low), std::to_string(high)),
             .set = [get, low, high](Options& options, const std::string& text) -> Error {
                 const auto number = number_from<Number>(text);
                 if (!number || *number < low || *number > high) {
-                    return "a number " + between(std::to_string(low), std::to_string(high));
+                    return "expected a number " +
+                           between(std::to_string(low), std::to_string(high));
                 }
                 get(options) = *number;
                 return std::nullopt;
@@ -91,11 +96,12 @@ Setting size(std::string name, std::string help, Get<std::uint64_t> get, std::ui
              std::uint64_t high) {
     return {.name = std::move(name),
             .type = "SIZE",
-            .help = std::move(help),
+            .help = with_range(std::move(help), show_bytes(low), show_bytes(high)),
             .set = [get, low, high](Options& options, const std::string& text) -> Error {
                 const auto bytes = bytes_from(text);
                 if (!bytes || *bytes < low || *bytes > high) {
-                    return "a size " + between(show_bytes(low), show_bytes(high)) + ", as 64MiB";
+                    return "expected a size " + between(show_bytes(low), show_bytes(high)) +
+                           ", such as 64MiB";
                 }
                 get(options) = *bytes;
                 return std::nullopt;
@@ -109,14 +115,14 @@ Setting duration(std::string name, std::string help, std::type_identity_t<Get<Ms
                  milliseconds low, milliseconds high) {
     return {
         .name = std::move(name),
-        .type = "D",
-        .help = std::move(help),
+        .type = "DURATION",
+        .help = with_range(std::move(help), api::format_duration(low), api::format_duration(high)),
         .set = [get, low, high](Options& options, const std::string& text) -> Error {
             const auto value = api::parse_duration(text);
             if (!value || *value < low || *value > high) {
-                return "a duration " +
+                return "expected a duration " +
                        between(api::format_duration(low), api::format_duration(high)) +
-                       ", as 250ms or 2m";
+                       ", such as 250ms or 2m";
             }
             get(options) = static_cast<Ms>(value->count());
             return std::nullopt;
@@ -149,7 +155,7 @@ std::vector<std::string> split(std::string_view text) {
 }
 
 Error set_name(Options& options, const std::string& text) {
-    if (!is_member_name(text)) return "1 to 63 of a-z, 0-9 and '-'";
+    if (!is_member_name(text)) return "expected 1 to 63 characters from a-z, 0-9 and '-'";
     options.name = text;
     return std::nullopt;
 }
@@ -158,7 +164,8 @@ Error set_socket(Options& options, const std::string& text) {
     const bool is_path = text.starts_with('/') && text.size() <= net::socket_path_bytes_max &&
                          text.find('\0') == std::string::npos;
     if (!text.empty() && !is_path) {
-        return "an absolute path of up to " + std::to_string(net::socket_path_bytes_max) + " bytes";
+        return "expected an absolute path of up to " + std::to_string(net::socket_path_bytes_max) +
+               " bytes";
     }
     options.socket = text;
     options.is_socket_given = true;
@@ -175,7 +182,8 @@ Error set_initial_cluster(Options& options, const std::string& text) {
 
 Error set_join(Options& options, const std::string& text) {
     constexpr const char* form =
-        "http://HOST:PORT or https://HOST:PORT, or up to 32 of one kind with commas between";
+        "expected up to 32 comma-separated URLs, either all http://HOST:PORT or all "
+        "https://HOST:PORT";
     options.join.clear();
     for (const std::string& entry : entries_of(text)) {
         const auto url = parse_client_url(entry);
@@ -204,10 +212,12 @@ Error set_peer_addresses(Options& options, const std::string& text) {
         for (const auto& other : options.peer_addresses) {
             if (other.second == at) return "two members have the address " + to_string(at);
         }
-        if (is_wildcard(at)) return "nobody can dial " + to_string(at);
+        if (is_wildcard(at))
+            return "members cannot connect to the wildcard address " + to_string(at);
         if (options.peer_addresses.size() == statemachine::Limits{}.members)
-            return "at most 32 members";
-        if (!options.peer_addresses.emplace(name, at).second) return "'" + name + "' stands twice";
+            return "at most 32 members are allowed";
+        if (!options.peer_addresses.emplace(name, at).second)
+            return "'" + name + "' is listed twice";
     }
     return std::nullopt;
 }
@@ -220,25 +230,26 @@ std::string show_peer_addresses(const Options& options) {
 }
 
 Error set_join_as(Options& options, const std::string& text) {
-    if (text != "voter" && text != "learner") return "voter or learner";
+    if (text != "voter" && text != "learner") return "expected voter or learner";
     options.join_as = text;
     return std::nullopt;
 }
 
 Error set_first_revision(Options& options, const std::string& text) {
-    if (text != "clock" && text != "1") return "clock or 1";
+    if (text != "clock" && text != "1") return "expected clock or 1";
     options.begins_by_clock = text == "clock";
     return std::nullopt;
 }
 
 Error set_cluster_token(Options& options, const std::string& text) {
-    if (text.size() > 256) return "a text of at most 256 bytes";
+    if (text.size() > 256) return "expected at most 256 bytes";
     options.cluster_token = text;
     return std::nullopt;
 }
 
 Error set_cluster_name(Options& options, const std::string& text) {
-    if (text.size() > 64 || api::check_label(text)) return "a line of at most 64 bytes of UTF-8";
+    if (text.size() > 64 || api::check_label(text))
+        return "expected one line of at most 64 bytes of UTF-8";
     options.http.cluster_name = text;
     return std::nullopt;
 }
@@ -246,7 +257,7 @@ Error set_cluster_name(Options& options, const std::string& text) {
 Error set_alpha(Options& options, const std::string& text) {
     const auto number = number_from<std::uint64_t>(text);
     if (!number || *number < 1 || *number > alpha_max) {
-        return "a number from 1 to " + std::to_string(alpha_max);
+        return "expected a number from 1 to " + std::to_string(alpha_max);
     }
     options.alpha = *number;
     return std::nullopt;
@@ -263,7 +274,7 @@ Error set_learner_mode(Options& options, const std::string& text) {
                           ? number_from<std::uint16_t>(std::string_view(text).substr(set.size()))
                           : std::nullopt;
     if (!size || *size < 1 || *size > statemachine::Limits{}.voters) {
-        return "leader, broadcast or set:K, K from 1 to 7";
+        return "expected leader, broadcast or set:K, with K from 1 to 7";
     }
     options.protocol.learner_mode = {.kind = Kind::set, .size = *size};
     return std::nullopt;
@@ -291,15 +302,16 @@ Error set_peer_advertise(Options& options, const std::string& text) {
 Error set_advertise(Options& options, const std::string& text) {
     const auto url = parse_client_url(text);
     if (text.size() > statemachine::label_bytes_max || !url) {
-        return "http://HOST:PORT or https://HOST:PORT";
+        return "expected http://HOST:PORT or https://HOST:PORT";
     }
-    options.advertise = text;
+    // Clients get this URL, and some of them accept only a lower-case scheme.
+    options.advertise = (url->is_secure ? "https" : "http") + text.substr(text.find("://"));
     options.tls.advertised_host = url->is_secure ? url->address.host : "";
     return std::nullopt;
 }
 
 Error set_data_dir(Options& options, const std::string& text) {
-    if (text.find('\0') != std::string::npos) return "a path";
+    if (text.find('\0') != std::string::npos) return "expected a path";
     // Behind a link, ".." would lead the stores to one place and everything else to another.
     options.data_dir = persistence::plain(text);
     return std::nullopt;
@@ -308,7 +320,7 @@ Error set_data_dir(Options& options, const std::string& text) {
 Error set_hosts(Options& options, const std::string& text) {
     const auto names = entries_of(text);
     for (const auto& name : names) {
-        if (parse_address(name + ":1").has_error()) return "names of hosts, with commas between";
+        if (parse_address(name + ":1").has_error()) return "expected comma-separated host names";
     }
     options.http.hosts = names;
     return std::nullopt;
@@ -317,7 +329,8 @@ Error set_hosts(Options& options, const std::string& text) {
 Error set_origins(Options& options, const std::string& text) {
     const auto origins = entries_of(text);
     if (!std::ranges::all_of(origins, api::is_origin)) {
-        return "origins such as https://ui.example or http://localhost:3000, with commas between";
+        return "expected comma-separated origins such as https://ui.example or "
+               "http://localhost:3000";
     }
     options.http.origins = origins;
     return std::nullopt;
@@ -326,7 +339,7 @@ Error set_origins(Options& options, const std::string& text) {
 Error set_skip_slots(Options& options, const std::string& text) {
     const auto slots = parse_slots(text);
     if (!slots) {
-        return "numbers of slots, with commas between, at most " +
+        return "expected comma-separated slot numbers, at most " +
                std::to_string(skipped_slots_max);
     }
     options.skipped_slots = *slots;
@@ -335,24 +348,24 @@ Error set_skip_slots(Options& options, const std::string& text) {
 
 Error set_log_format(Options& options, const std::string& text) {
     options.log_format = log::format_from(text);
-    return options.log_format ? Error{} : "text, json or journal";
+    return options.log_format ? Error{} : "expected text, json or journal";
 }
 
 Error set_log_level(Options& options, const std::string& text) {
     const auto level = log::level_from(text);
-    if (!level) return "debug, info, warning or error";
+    if (!level) return "expected debug, info, warning or error";
     options.log_level = *level;
     return std::nullopt;
 }
 
 Error set_insecure_listen(Options& options, const std::string& text) {
-    if (text != "true" && text != "false") return "true or false";
+    if (text != "true" && text != "false") return "expected true or false";
     options.insecure_listen = text == "true";
     return std::nullopt;
 }
 
 Error set_log_traces(Options& options, const std::string& text) {
-    if (text != "true" && text != "false") return "true or false";
+    if (text != "true" && text != "false") return "expected true or false";
     options.logs_traces = text == "true";
     return std::nullopt;
 }
@@ -360,96 +373,152 @@ Error set_log_traces(Options& options, const std::string& text) {
 std::vector<Setting> identity_settings() {
     return {
         {"name", "NAME",
-         "this member's name; without it the host's name picks one in --initial-cluster", set_name,
-         [](const Options& o) { return o.name.value_or(std::string(name_default)); }},
+         "Name of this member: 1 to 63 characters from a-z, 0-9 and '-'. It is stored at the first "
+         "start. If it is omitted with --initial-cluster, the host name selects the entry.",
+         set_name, [](const Options& o) { return o.name.value_or(std::string(name_default)); }},
         {"initial-cluster", "NAME=HOST:PORT,…",
-         "every member's name and peer address; without it this is a cluster of one",
+         "Names and peer addresses of the 1 to 7 initial members of a new cluster. Use the same "
+         "list on each of them. Default: a single-member cluster.",
          set_initial_cluster, [](const Options& o) { return o.initial_cluster.value_or(""); }},
-        {"join", "URL,…", "members of a running cluster, which this one joins when it starts empty",
+        {"join", "URL,…",
+         "Client URLs of up to 32 members of a running cluster. A member with an empty data "
+         "directory joins through the first one that responds.",
          set_join, show_join},
         {"join-as", "voter|learner",
-         "what a member that joins is to become; without it a voter, unless it was added as a "
-         "learner",
+         "Role that a joining member takes once it has caught up. A member added with gavel member "
+         "add --voter always becomes a voter. Default: voter, unless the member was added as a "
+         "learner.",
          set_join_as, [](const Options& o) { return o.join_as.value_or(""); }},
-        {"cluster-token", "TEXT", "tells clusters with equal initial members apart",
+        {"cluster-token", "TEXT",
+         "Text of up to 256 bytes that distinguishes clusters with the same initial members. It is "
+         "not a credential. Default: empty.",
          set_cluster_token, [](const Options& o) { return o.cluster_token.value_or(""); }},
-        {"cluster-name", "TEXT", "what the page calls this cluster, such as production",
+        {"cluster-name", "TEXT",
+         "Name of the cluster in the web UI, such as production. Up to 64 bytes; it may change at "
+         "any start. Default: none.",
          set_cluster_name, [](const Options& o) { return o.http.cluster_name; }},
-        {"first-revision", "clock|1", "where a new cluster's revisions, tokens and sessions begin",
+        {"first-revision", "clock|1",
+         "Where the revisions, fencing tokens and session IDs of a new cluster start. clock "
+         "derives the number from the current time. 1 on any initial member gives short numbers, "
+         "which may repeat those of an earlier cluster. It has no effect on an existing cluster.",
          set_first_revision,
          [](const Options& o) { return std::string(o.begins_by_clock ? "clock" : "1"); }},
-        {"alpha", "N", "commands that may be open at once, the same on all members", set_alpha,
+        {"alpha", "N",
+         "Maximum number of commands being replicated at once (the pipeline window). It must be "
+         "the same on all initial members and cannot be changed later. Range: 1 to 4096.",
+         set_alpha,
          [](const Options& o) { return std::to_string(o.alpha.value_or(alpha_default)); }},
-        {"data-dir", "DIR", "where the member keeps what it must not forget", set_data_dir,
-         [](const Options& o) { return o.data_dir.string(); }},
+        {"data-dir", "DIR",
+         "Directory for this member's replicated log and state. Default: $STATE_DIRECTORY, "
+         "otherwise $XDG_STATE_HOME/gavel, otherwise ~/.local/state/gavel.",
+         set_data_dir, [](const Options& o) { return o.data_dir.string(); }},
     };
 }
 
 std::vector<Setting> network_settings() {
     return {
-        address("listen", "where clients are served",
+        address("listen", "Address to listen on for clients and the web UI.",
                 [](Options& o) -> Address& { return o.listen; }),
-        {"socket", "PATH", "a Unix socket for clients on this machine", set_socket,
-         [](const Options& o) { return o.socket; }},
-        address("peer-listen", "where the other members are served",
+        {"socket", "PATH",
+         "Absolute path, up to 107 bytes, of a Unix socket for local clients. Enabling access "
+         "control requires it. An empty value as a flag or in the file disables it. Default: "
+         "gaveld.sock in $RUNTIME_DIRECTORY if that directory is named gavel, otherwise none.",
+         set_socket, [](const Options& o) { return o.socket; }},
+        address("peer-listen", "Address to listen on for other members.",
                 [](Options& o) -> Address& { return o.peer_listen; }),
-        {"advertise", "URL", "how clients reach this member (default: by --listen and --tls)",
+        {"advertise", "URL",
+         "URL at which clients reach this member, as shown in the member list. Default: the "
+         "address of --listen, with https:// if --tls is require and http:// otherwise.",
          set_advertise, [](const Options& o) { return o.advertise; }},
         {"peer-advertise", "HOST:PORT",
-         "how members reach this one (default: as in --initial-cluster)", set_peer_advertise,
+         "Address at which other members reach this member. It is stored in the data directory. "
+         "Default: this member's address in --initial-cluster, otherwise --peer-listen.",
+         set_peer_advertise,
          [](const Options& o) { return o.peer_advertise ? to_string(*o.peer_advertise) : ""; }},
-        {"peer-addresses", "NAME=HOST:PORT,…", "where members are now that have moved",
+        {"peer-addresses", "NAME=HOST:PORT,…",
+         "New peer addresses of up to 32 members that have moved. Default: none.",
          set_peer_addresses, show_peer_addresses},
-        {"insecure-listen", "", "allow listeners that serve whoever reaches them from elsewhere",
+        {"insecure-listen", "",
+         "Allow listening on non-loopback addresses without TLS and authentication. Use it only on "
+         "a trusted network.",
          set_insecure_listen,
          [](const Options& o) { return std::string(o.insecure_listen ? "true" : "false"); }},
-        {"hosts", "NAME,…", "host names that clients may use besides addresses and localhost",
+        {"hosts", "NAME,…",
+         "Additional host names accepted in the Host header on a loopback listener or the Unix "
+         "socket. IP addresses, localhost and the names in --listen and --advertise are always "
+         "accepted.",
          set_hosts, [](const Options& o) { return joined(o.http.hosts); }},
-        {"origins", "ORIGIN,…", "web sites whose pages may use the API (CORS); none otherwise",
+        {"origins", "ORIGIN,…",
+         "Origins of web sites that may call the API from a browser (CORS), such as "
+         "https://ui.example. Default: none.",
          set_origins, [](const Options& o) { return joined(o.http.origins); }},
     };
 }
 
-std::vector<Setting> running_settings() {
+std::vector<Setting> logging_settings() {
     return {
-        {"log-format", "text|json|journal", "how log lines look (default: what suits stderr)",
+        {"log-format", "text|json|journal",
+         "Format of log messages. Default: detected from where standard error goes.",
          set_log_format,
          [](const Options& o) {
              return std::string(o.log_format ? to_string(*o.log_format) : "");
          }},
-        {"log-level", "LEVEL", "debug, info, warning or error", set_log_level,
-         [](const Options& o) { return std::string(to_string(o.log_level)); }},
-        {"log-traces", "", "log each request whose traceparent says that it is sampled",
+        {"log-level", "LEVEL",
+         "Minimum level of log messages: debug, info, warning or error. debug includes an access "
+         "log. SIGHUP applies a change.",
+         set_log_level, [](const Options& o) { return std::string(to_string(o.log_level)); }},
+        {"log-traces", "", "Log each request whose traceparent header marks it as sampled.",
          set_log_traces,
          [](const Options& o) { return std::string(o.logs_traces ? "true" : "false"); }},
+    };
+}
+
+std::vector<Setting> replication_settings() {
+    return {
         duration<std::uint64_t>(
-            "heartbeat", "how often the leader shows that it lives",
+            "heartbeat", "Interval between leader heartbeats.",
             [](Options& o) -> std::uint64_t& { return o.protocol.heartbeat_ms; }, milliseconds(10),
             milliseconds(10'000)),
         duration<std::uint64_t>(
-            "election-timeout", "how long a silent leader is waited for",
+            "election-timeout",
+            "Time without contact from the leader before a leader election starts. It must be at "
+            "least twice --heartbeat.",
             [](Options& o) -> std::uint64_t& { return o.protocol.election_timeout_ms; },
             milliseconds(50), milliseconds(60'000)),
         {"learner-mode", "leader|broadcast|set:K",
-         "whom the voters tell of their votes when this member leads", set_learner_mode,
-         show_learner_mode},
+         "Which members the voters notify of accepted commands while this member is the leader. "
+         "leader: only the leader, which then informs all members. set:K: the leader and K-1 other "
+         "voters (K from 1 to 7), each of which informs all members. broadcast: all members, which "
+         "is fastest for followers but sends the most messages.",
+         set_learner_mode, show_learner_mode},
         count<std::uint64_t>(
-            "log-retention", "log entries kept for members that lag",
+            "log-retention",
+            "Number of applied log entries kept so that lagging members can catch up without a "
+            "snapshot. Up to 8 times as many are kept for a lagging member that is connected.",
             [](Options& o) -> std::uint64_t& { return o.log_retention; }, 1'000, 100'000'000),
         size(
-            "log-map-size", "room for the log on the disk",
+            "log-map-size",
+            "Disk space budget for the replicated log. Entries kept for other members use at most "
+            "half of it. The file may exceed it when necessary. A value below 256MiB causes a "
+            "warning.",
             [](Options& o) -> std::uint64_t& { return o.log_map_bytes; }, 16ULL << 20, 1ULL << 40),
         size(
-            "state-map-size", "room for the state on the disk",
+            "state-map-size",
+            "Disk space budget for the state. When the state reaches half of it, writes that add "
+            "data are rejected. The files may exceed it during compaction, backups and snapshot "
+            "transfers. A value below 512MiB reduces key history and causes a warning.",
             [](Options& o) -> std::uint64_t& { return o.state_map_bytes; }, 16ULL << 20,
             1ULL << 40),
         size(
-            "peer-queue", "bytes of bulk that wait for one member before more is dropped",
+            "peer-queue",
+            "Maximum amount of bulk data queued for one member. Data beyond it is dropped and "
+            "requested again.",
             // What does not fit into an empty queue would be asked for again and again.
             [](Options& o) -> std::uint64_t& { return o.peer_queue_bytes; }, frame_payload_max,
             1ULL << 30),
         {"skip-slots", "N,…",
-         "slots to skip if no version can decode their commands, the same on all members",
+         "Slots to skip if their commands cannot be decoded, at most 1000. Use the same list on "
+         "all members. See docs/recovery.md. Default: none.",
          set_skip_slots, [](const Options& o) { return to_string(o.skipped_slots); }},
     };
 }
@@ -458,44 +527,109 @@ std::vector<Setting> http_settings() {
     constexpr std::size_t many = 1'000'000;
     return {
         count<unsigned>(
-            "http-threads", "threads that serve clients",
+            "http-threads", "Number of threads that handle client requests.",
             [](Options& o) -> unsigned& { return o.http.threads; }, 1, 64),
         count<std::size_t>(
-            "max-connections", "connections of clients",
+            "max-connections",
+            "Maximum number of client connections. It is lowered if the limit on open files is too "
+            "small. Root and the user that runs gaveld have 16 more on the Unix socket.",
             [](Options& o) -> std::size_t& { return o.http.connections_max; }, 1, many),
         count<std::size_t>(
-            "max-waits", "requests that wait for a lock or a change",
+            "max-waits", "Maximum number of requests waiting for a lock or a change.",
             [](Options& o) -> std::size_t& { return o.http.waits_max; }, 1, many),
         count<std::size_t>(
-            "max-watches", "event streams",
+            "max-watches", "Maximum number of open watch streams.",
             [](Options& o) -> std::size_t& { return o.http.watches_max; }, 1, many),
         size(
-            "watch-buffer", "what may wait for one watcher before it is cut",
+            "watch-buffer",
+            "Maximum amount of data buffered for one watch. A watch that falls further behind is "
+            "closed.",
             [](Options& o) -> std::uint64_t& { return o.http.stream_bytes_max; }, 4'096, 1U << 30),
         duration(
-            "header-timeout", "for the whole header of a request",
+            "header-timeout", "Time limit for receiving the headers of a request.",
             [](Options& o) -> milliseconds& { return o.http.header_time; }, milliseconds(100),
             milliseconds(3'600'000)),
         duration(
-            "body-timeout", "for each 64 KiB of the body of a request",
+            "body-timeout", "Time limit for receiving each 64 KiB of a request body.",
             [](Options& o) -> milliseconds& { return o.http.body_time; }, milliseconds(100),
             milliseconds(3'600'000)),
         duration(
-            "idle-timeout", "until a connection without requests is closed",
+            "idle-timeout", "Time after which an idle client connection is closed.",
             [](Options& o) -> milliseconds& { return o.http.idle_time; }, milliseconds(100),
             milliseconds(86'400'000)),
         duration(
-            "request-timeout", "until a request is answered, on top of its wait",
+            "request-timeout",
+            "Time limit for processing a request, in addition to any wait that the request "
+            "specifies.",
             [](Options& o) -> milliseconds& { return o.http.request_timeout; }, milliseconds(100),
             milliseconds(600'000)),
         duration(
-            "drain-time", "how long a member that is to stop fails /readyz, and still serves",
+            "drain-time",
+            "Time during a graceful shutdown for which /readyz fails while the member still "
+            "serves, so that load balancers can stop sending requests.",
             [](Options& o) -> milliseconds& { return o.drain_time; }, milliseconds(0),
             milliseconds(600'000)),
     };
 }
 
+struct SettingGroup {
+    const char* title;
+    std::vector<Setting> (*settings)();
+};
+constexpr std::array<SettingGroup, 8> setting_groups{{
+    {"Member and cluster", identity_settings},
+    {"Network", network_settings},
+    {"TLS", tls_settings},
+    {"Access control and audit", access_settings},
+    {"Logging", logging_settings},
+    {"Replication and storage", replication_settings},
+    {"Client limits and timeouts", http_settings},
+    {"Consul compatibility", consul_settings},
+}};
+
+// A default that depends on other options is described in the setting's own help.
+HelpRow help_row(const Setting& setting, const Options& defaults) {
+    const std::string standard = setting.show(defaults);
+    return {"--" + setting.name + (setting.is_switch() ? "" : ' ' + setting.type),
+            setting.help + (standard.empty() ? "" : " Default: " + standard + '.')};
+}
+
+HelpGroup general_help() {
+    return {"General",
+            {{"--config FILE",
+              "TOML file with any of the other options. Default: gaveld.toml in "
+              "$CONFIGURATION_DIRECTORY, if that directory is named gavel and has the file."},
+             {"--print-config",
+              "Print the value and source of every option in TOML format, then exit."},
+             {"--check-config",
+              "Validate the options, the files that they name and the data directory, then exit. "
+              "It opens no port, and is safe while the member runs."},
+             {"--version", "Print the version and the newest supported format level, then exit."},
+             {"-h, --help", "Print the help, then exit."}}};
+}
+
 }  // namespace
+
+std::vector<HelpGroup> option_help() {
+    const Options defaults;
+    std::vector<HelpGroup> groups;
+    for (const SettingGroup& group : setting_groups) {
+        HelpGroup& help = groups.emplace_back(HelpGroup{.title = group.title});
+        for (const Setting& setting : group.settings()) {
+            help.rows.push_back(help_row(setting, defaults));
+        }
+    }
+    groups.push_back(general_help());
+    return groups;
+}
+
+std::string_view option_syntax() {
+    return "Set an option with a flag (--peer-listen), an environment variable "
+           "(GAVELD_PEER_LISTEN) or a key in the file of --config (peer-listen), in that order of "
+           "precedence. Write sizes as 64MiB, and durations as 250ms, 15s, 2m or 1h. In a path, ~/ "
+           "is the home directory. A relative path in the configuration file is relative to the "
+           "directory of that file.";
+}
 
 std::string joined(const std::vector<std::string>& names) {
     std::string text;
@@ -516,9 +650,8 @@ std::vector<std::string> entries_of(std::string_view text) {
 const std::vector<Setting>& settings() {
     static const std::vector<Setting> all = [] {
         std::vector<Setting> table;
-        for (auto* part : {&identity_settings, &network_settings, &tls_settings, &access_settings,
-                           &running_settings, &http_settings, &consul_settings}) {
-            for (auto& setting : part()) table.push_back(std::move(setting));
+        for (const SettingGroup& group : setting_groups) {
+            for (auto& setting : group.settings()) table.push_back(std::move(setting));
         }
         return table;
     }();

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "daemon/help_text.h"
 #include "daemon/options.h"
 
 namespace gavel::daemon {
@@ -21,9 +22,16 @@ struct Setting {
     std::function<std::string(const Options&)> show{};
 
     bool is_switch() const { return type.empty(); }
+    bool is_directory() const { return type == "DIR"; }
+    bool is_socket() const { return type == "PATH"; }
+    bool is_path() const { return is_directory() || is_socket() || type == "FILE"; }
 };
 
 const std::vector<Setting>& settings();
+// All of gaveld's options with their defaults, for --help and the manual page.
+std::vector<HelpGroup> option_help();
+// Explains where options can be set and how their values are written.
+std::string_view option_syntax();
 // The names of those that differ, and that SIGHUP does not take over.
 std::vector<std::string> changes_that_need_a_restart(const Options& running, const Options& read);
 

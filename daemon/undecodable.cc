@@ -48,7 +48,8 @@ Slots undecodable_in(const paxos::Durable& durable) {
 std::string explain_undecodable(const Slots& slots, Slots named) {
     named.insert(slots.begin(), slots.end());
     return "this version cannot decode " + commands_in(slots) +
-           ". If a newer version ran in this cluster, start that one; else add --skip-slots=" +
+           ". If a newer version has run in this cluster, start that version; otherwise add "
+           "--skip-slots=" +
            to_string(named);
 }
 

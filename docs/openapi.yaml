@@ -2,34 +2,34 @@ openapi: 3.1.0
 info:
   title: Gavel
   version: 0.1.0
-  summary: Locks and configuration, replicated.
-  description: |
-    Any member answers any request. HEAD is answered wherever GET is, and OPTIONS everywhere.
-    Every response carries Gavel-Revision, Gavel-Leader and X-Request-Id. docs/http-api.md tells
-    the conventions. Where access control is on, `x-needs` says which right an operation takes.
-    A flag in a query is `true` or `false`, in upper or lower case.
+  summary: A replicated lock and configuration service.
+  description: >-
+    Any member accepts any request. Every GET route supports HEAD, and every route supports OPTIONS. Every
+    response carries Gavel-Revision, Gavel-Leader and X-Request-Id. docs/http-api.md describes the
+    conventions. `x-needs` gives the permission that an operation requires when access control is enabled. A
+    boolean query parameter is `true` or `false`, in upper or lower case.
 servers:
   - url: /
-    description: The member that serves this document. A generated client has to be given a member's address.
+    description: The member that serves this document. Configure a generated client with a member's address.
 security:
   - {}
   - token: []
   - certificate: []
 tags:
   - name: sessions
-    description: A client's life in the cluster. What is bound to a session goes when it ends.
+    description: A session shows that a client is alive. Its locks and ephemeral keys are removed when it expires or is closed.
   - name: locks
-    description: Who may do what only one may do, in which order others come, and a token that tells them apart.
+    description: Exclusive locks, shared locks and semaphores, with ordered queues and fencing tokens.
   - name: config
-    description: Keys and their values, any bytes, each change with a revision.
+    description: The key-value store, with transactions, key history, schemas and quotas.
   - name: watches
-    description: Changes as they happen, each once, in order.
+    description: Ordered streams of changes.
   - name: members
-    description: Who the members are, who votes, who leads.
+    description: Cluster membership, leadership and upgrades.
   - name: access
-    description: Identities, their tokens, and the policies that say what they may do.
+    description: Identities, access tokens and policies.
   - name: operations
-    description: How a member is, and this document.
+    description: Status, health checks, metrics, backups and this document.
 
 paths:
   /v1/sessions:
@@ -37,7 +37,7 @@ paths:
       tags: [sessions]
       operationId: openSession
       x-needs: '`acquire` on some lock, or `write` on some key.'
-      summary: Make a session.
+      summary: Create a session.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
       requestBody:
@@ -48,7 +48,9 @@ paths:
             example: {name: deployer, ttl: 15s}
       responses:
         '201':
-          description: The session, with a full TTL before it; of a repeat with what is left of it. Of one that has ended meanwhile `id` and `expires_in` alone.
+          description: >-
+            The session, with its full TTL. A retry returns the remaining TTL, or only `id` and `expires_in`
+            if the session no longer exists.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -70,7 +72,7 @@ paths:
     get:
       tags: [sessions]
       operationId: listSessions
-      x-needs: '`acquire` on some lock, or `write` on some key. It shows own sessions, and all with `read` on all locks.'
+      x-needs: '`acquire` on some lock, or `write` on some key. The caller sees its own sessions, or all sessions with `read` on all locks.'
       summary: List the sessions, oldest first.
       parameters:
         - $ref: '#/components/parameters/Consistency'
@@ -111,8 +113,8 @@ paths:
     get:
       tags: [sessions]
       operationId: getSession
-      x-needs: 'The own session, one of anonymous for whoever may have sessions, or `read` on all locks.'
-      summary: One session, with the locks it holds and waits for.
+      x-needs: Ownership of the session, or `read` on all locks. Any caller that may create sessions can read an anonymous session.
+      summary: Get a session and the locks that it holds or waits for.
       parameters:
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
@@ -138,13 +140,13 @@ paths:
     delete:
       tags: [sessions]
       operationId: endSession
-      x-needs: 'The own session, or an operator. One of anonymous takes the rights to all its locks, waits and keys.'
-      summary: End a session. Its locks are released, its waits end.
+      x-needs: Ownership of the session, or administrator rights. An anonymous session requires permission for all its locks, waits and keys.
+      summary: Close a session, releasing its locks and cancelling its waits.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
       responses:
         '204':
-          description: Ended.
+          description: The session was closed.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -165,12 +167,12 @@ paths:
     post:
       tags: [sessions]
       operationId: keepSessionAlive
-      x-needs: 'The own session, or one of anonymous for whoever may have sessions.'
-      summary: Give the session a full TTL, counted from when the request was sent.
-      description: |
-        The answer tells which locks the session holds, as of the answering member, which may lag. It leaves
-        that out when the member does not know the session yet, or the caller may not see all of it.
-        A session that was asked to let go gets 404.
+      x-needs: Ownership of the session. Any caller that may create sessions can renew an anonymous session.
+      summary: Renew a session for a full TTL, counted from when the request was sent.
+      description: >-
+        The response lists the session's locks according to the responding member, which may lag. The list is
+        omitted if that member does not know the session yet, or if the caller may not see all of it. A
+        session that was asked to release its locks gets 404.
       responses:
         '200':
           description: Confirmed by the leader.
@@ -189,7 +191,7 @@ paths:
                   expires_in: {$ref: '#/components/schemas/Duration'}
                   leader_start: {$ref: '#/components/schemas/LeaderStart'}
                   held:
-                    description: The first 1,024 locks that it holds.
+                    description: The first 1,024 locks that the session holds.
                     type: array
                     items:
                       type: object
@@ -197,9 +199,9 @@ paths:
                       properties:
                         name: {$ref: '#/components/schemas/Name'}
                         token: {$ref: '#/components/schemas/Token'}
-                  held_count: {description: With `held`., type: integer}
+                  held_count: {description: The number of locks held. Present with `held`., type: integer}
                   revision:
-                    description: As of which `held` was read. It says nothing of a lock that was granted later.
+                    description: The revision at which `held` was read. Locks granted later are not listed.
                     allOf: [{$ref: '#/components/schemas/Revision'}]
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
@@ -215,13 +217,13 @@ paths:
     post:
       tags: [sessions]
       operationId: endSessionByPost
-      x-needs: 'The own session, or an operator. One of anonymous takes the rights to all its locks, waits and keys.'
-      summary: End a session, the same as the DELETE. A page that closes can send only a POST.
+      x-needs: Ownership of the session, or administrator rights. An anonymous session requires permission for all its locks, waits and keys.
+      summary: Close a session, like DELETE, for web pages that can send only a POST as they unload.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
       responses:
         '204':
-          description: Ended.
+          description: The session was closed.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -241,7 +243,7 @@ paths:
       tags: [locks]
       operationId: listLocks
       x-needs: '`read` on some lock with the prefix.'
-      summary: List locks that are held, waited for, or remembered for their last release.
+      summary: List locks that have holders, waiters or a recorded last release.
       parameters:
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
@@ -250,12 +252,12 @@ paths:
         - $ref: '#/components/parameters/Prefix'
         - name: waited
           in: query
-          description: Only the locks that somebody waits for.
+          description: List only locks that have waiters.
           allowEmptyValue: true
           schema: {type: boolean, default: false}
       responses:
         '200':
-          description: One page, in order of the names, read at one revision.
+          description: One page in name order, read at one revision.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -279,13 +281,13 @@ paths:
                         held: {type: boolean}
                         limit: {$ref: '#/components/schemas/LockLimit'}
                         holders:
-                          description: The first 16, the longest first.
+                          description: The first 16 holders, oldest first.
                           type: array
                           items: {$ref: '#/components/schemas/Holder'}
                         holder_count: {type: integer}
                         queue_length: {type: integer}
                         delay: {$ref: '#/components/schemas/LockDelay'}
-                        waited_since: {description: By the first in the queue., type: string, format: date-time}
+                        waited_since: {description: When the first waiter joined the queue., type: string, format: date-time}
                   next_cursor: {$ref: '#/components/schemas/Cursor'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
@@ -298,11 +300,11 @@ paths:
       tags: [locks]
       operationId: acquireLocks
       x-needs: '`acquire` on each lock.'
-      summary: Acquire several locks, all or none.
-      description: |
-        Granted in one slot, under one token. While it waits it has a place in the queue of each
-        lock, and is granted all of them once it is at the front of each and each is free for it;
-        whoever comes behind it in one of these queues waits, too.
+      summary: Acquire several locks atomically.
+      description: >-
+        All locks are granted at one revision with one fencing token. The request waits in the queue of every
+        lock, and is granted when it is first in all queues and all locks are available. Later requests in
+        those queues wait for it.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
       requestBody:
@@ -313,7 +315,7 @@ paths:
             example: {session: s123, locks: [{name: a}, {name: b, mode: shared}], wait: 30s}
       responses:
         '200':
-          description: The session held them already, by one grant; the same token.
+          description: The session already holds these locks from one grant. The fencing token is unchanged.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -350,23 +352,24 @@ paths:
       tags: [locks]
       operationId: acquireLock
       x-needs: '`acquire` on the lock.'
-      summary: Acquire a lock, waiting in its queue if need be.
+      summary: Acquire a lock, optionally waiting in its queue.
       parameters:
         - name: wait
           in: query
-          description: How long to wait for the lock, at most 10m. 0 or absent never queues.
+          description: How long to wait for the lock, at most 10m. With 0, the default, the request does not queue.
           schema: {$ref: '#/components/schemas/Duration'}
         - name: ttl
           in: query
-          description: |
-            1s to 24h: makes a session with this time to live, for a body without one. It ends with
-            the lock's release, and at once if the lock is not got; its time begins with the grant.
+          description: >-
+            Create a session with this TTL (1s to 24h) if the body names none. The TTL starts at the grant.
+            The session is closed when the lock is released or the acquire fails.
           schema: {$ref: '#/components/schemas/Duration'}
         - name: leave_after
           in: query
-          description: |
-            1s to 10m: the place in the queue is given up when no request for it was open for so long.
-            Without it the place stays until `wait` is over. It needs format level 5, else 409 `needs-level`.
+          description: >-
+            Leave the queue when no request for this wait has been open for this long (1s to 10m). By default
+            the session stays queued until `wait` elapses. Requires format level 5; otherwise 409
+            `needs-level`.
           schema: {$ref: '#/components/schemas/Duration'}
         - $ref: '#/components/parameters/IdempotencyKey'
       requestBody:
@@ -377,7 +380,7 @@ paths:
             example: {session: s123}
       responses:
         '200':
-          description: The session held it already; the same token.
+          description: The session already holds the lock. The fencing token is unchanged.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -409,41 +412,43 @@ paths:
     delete:
       tags: [locks]
       operationId: releaseLock
-      x-needs: 'The own session, or one of anonymous with `acquire` on the lock. With `force`, `break` on the lock.'
+      x-needs: Ownership of the session, or `acquire` on the lock for an anonymous session. With `force`, `break` on the lock.
       summary: Release a lock, or leave its queue.
       parameters:
         - name: session
           in: query
-          description: Whose lock or place in the queue. This, `token` or `force` is needed.
+          description: The session that holds or waits for the lock. One of `session`, `token` and `force` is required.
           schema: {$ref: '#/components/schemas/SessionId'}
         - name: token
           in: query
-          description: The fencing token of the grant; with `session` where several hold the lock under it.
+          description: The fencing token of the grant. Add `session` if several holders share it.
           schema: {$ref: '#/components/schemas/Token'}
         - name: force
           in: query
-          description: An operator takes the lock from all its holders, or from those whom `session` and `token` name. Without those two it also ends a lock-delay.
+          description: >-
+            Take the lock from all holders, or from those that `session` and `token` select. Without either,
+            this also cancels a lock-delay.
           schema: {type: boolean, default: false}
         - name: ask_first
           in: query
-          description: |
-            With `force`, the holders are asked to let go, and the answer is 202. Their sessions get 404 for
-            keep-alives and acquires from then on, and keep their locks until they let go or lapse. It ends no
-            lock-delay. It needs format level 5, else 409 `needs-level`.
+          description: >-
+            With `force`, ask the holders to release the lock, and return 202. Their sessions then get 404 for
+            keep-alives and acquires, and keep their locks until they release them or expire. This does not
+            cancel a lock-delay. Requires format level 5; otherwise 409 `needs-level`.
           allowEmptyValue: true
           schema: {type: boolean, default: false}
         - name: reason
           in: query
-          description: Why, needed with `force`; shown as `comment` of the last release.
+          description: The reason for a forced release; required with `force`. It appears as `comment` in `last_release`.
           schema: {type: string, minLength: 1, maxLength: 256}
         - name: author
           in: query
-          description: With `force`, who does it, in words; nobody checks it.
+          description: The author of a forced release. It is not verified.
           schema: {type: string, maxLength: 256}
         - $ref: '#/components/parameters/IdempotencyKey'
       responses:
         '200':
-          description: Released, or the queue left.
+          description: The lock was released, or the session left the queue.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -458,7 +463,7 @@ paths:
                   left_queue: {type: boolean, const: true}
                   revision: {$ref: '#/components/schemas/Revision'}
         '202':
-          description: With `ask_first`, the holders were asked to let go. They still hold the lock.
+          description: 'With `ask_first`: the holders were asked to release the lock, and still hold it.'
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -483,22 +488,22 @@ paths:
     get:
       tags: [locks]
       operationId: explainLock
-      x-needs: '`read` on the lock. With `token`, `acquire` will do.'
-      summary: Who holds the lock, who waits for it, and how it was last let go. Or, with `token`, whether that token is live.
+      x-needs: '`read` on the lock. With `token`, `acquire` is sufficient.'
+      summary: Get a lock's holders, queue and last release, or check a fencing token.
       parameters:
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
         - name: token
           in: query
-          description: 200 if this is the live token, 409 `stale-token` if not.
+          description: A fencing token to check. The response is 200 if it is current, and 409 `stale-token` otherwise.
           schema: {$ref: '#/components/schemas/Token'}
         - name: session
           in: query
-          description: With `token`, whether this very session holds the lock with it.
+          description: With `token`, also check that this session holds the lock.
           schema: {$ref: '#/components/schemas/SessionId'}
       responses:
         '200':
-          description: The lock. One that nobody ever held is free.
+          description: The lock. A lock that was never acquired is reported as free.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -523,11 +528,11 @@ paths:
       tags: [config]
       operationId: listKeys
       x-needs: '`read` on some key with the prefix, and `history` for an old revision.'
-      summary: List keys with their values, now or as of a revision.
-      description: |
-        All pages are read as of the revision of the first one. Once what keys were then is not known
-        any more, the next page is 410 `compacted`. A page as of the past may hold fewer keys than
-        `limit`, or none, and be followed by another.
+      summary: List keys and values, at the current or an earlier revision.
+      description: >-
+        All pages are read at the revision of the first page. If that revision is no longer in the key
+        history, the next page fails with 410 `compacted`. A page at an earlier revision may have fewer keys
+        than `limit`, or none, and still be followed by another page.
       parameters:
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
@@ -536,20 +541,20 @@ paths:
         - $ref: '#/components/parameters/Prefix'
         - name: keys_only
           in: query
-          description: Leave the values out.
+          description: Omit the values.
           allowEmptyValue: true
           schema: {type: boolean, default: false}
         - $ref: '#/components/parameters/AtRevision'
         - $ref: '#/components/parameters/Values'
         - name: delimiter
           in: query
-          description: |
-            One level of the tree: keys with another slash behind the prefix stand together in `folders`. Each
-            page is then read at its own revision. Not with `revision`.
+          description: >-
+            List one level of the hierarchy. Keys with a further slash after the prefix are grouped in
+            `folders`. Each page is then read at its own revision. Cannot be combined with `revision`.
           schema: {type: string, enum: [/]}
       responses:
         '200':
-          description: One page, in order of the keys.
+          description: One page, in key order.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -567,14 +572,14 @@ paths:
                     type: array
                     items: {$ref: '#/components/schemas/Item'}
                   folders:
-                    description: With `delimiter`. They count towards `limit`, and a page has 256 at most.
+                    description: With `delimiter`, the prefixes one level down. They count towards `limit`, and a page has at most 256.
                     type: array
                     items:
                       type: object
                       required: [prefix]
                       properties:
-                        prefix: {description: It ends with the slash., type: string}
-                        keys: {description: 'Below it, if the caller may read all of them.', type: integer}
+                        prefix: {description: 'The prefix, including its trailing slash.', type: string}
+                        keys: {description: 'The number of keys under the prefix, if the caller may read all of them.', type: integer}
                   next_cursor: {$ref: '#/components/schemas/Cursor'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
@@ -593,42 +598,42 @@ paths:
       tags: [config]
       operationId: getKey
       x-needs: '`read` on the key, and `history` for an old revision.'
-      summary: The value as it was put, or a JSON view of it.
+      summary: Get a key's raw value, or a JSON document with its metadata.
       parameters:
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
         - name: meta
           in: query
-          description: Answer a JSON view instead of the value.
+          description: Return a JSON document with the value and its metadata.
           allowEmptyValue: true
           schema: {type: boolean, default: false}
         - name: wait
           in: query
-          description: |
-            With If-None-Match, wait until the key differs from what that names, with `*` until it is gone;
-            304 when the time is up. At most 10m.
+          description: >-
+            With If-None-Match, wait up to this long (at most 10m) for the key to change, or with `*` for it
+            to be deleted. A timeout returns 304.
           schema: {$ref: '#/components/schemas/Duration'}
         - $ref: '#/components/parameters/AtRevision'
         - $ref: '#/components/parameters/IfMatch'
         - $ref: '#/components/parameters/IfNoneMatch'
       responses:
         '200':
-          description: The value, under the Content-Type that it was put with. With `meta` it is an Item as JSON.
+          description: The value, with its stored Content-Type. With `meta`, an Item in JSON.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
-            X-Content-Type-Options: {description: 'nosniff, of a value.', schema: {type: string}}
-            Content-Security-Policy: {description: 'sandbox, of a value.', schema: {type: string}}
+            X-Content-Type-Options: {description: '`nosniff` for a raw value.', schema: {type: string}}
+            Content-Security-Policy: {description: '`sandbox` for a raw value.', schema: {type: string}}
             ETag: {$ref: '#/components/headers/ETag'}
             Last-Modified: {$ref: '#/components/headers/LastModified'}
             Gavel-Create-Revision: {$ref: '#/components/headers/Number'}
             Gavel-Version: {$ref: '#/components/headers/Number'}
-            Gavel-Author: {description: Absent when not given., schema: {type: string}}
-            Gavel-Identity: {description: 'That made the change, unless it was anonymous.', schema: {type: string}}
-            Gavel-Reason: {description: Absent when not given., schema: {type: string}}
-            Gavel-Session: {description: Of an ephemeral key., schema: {$ref: '#/components/schemas/SessionId'}}
+            Gavel-Author: {description: 'The author of the last change, if one was given.', schema: {type: string}}
+            Gavel-Identity: {description: 'The identity that made the last change, unless it was anonymous.', schema: {type: string}}
+            Gavel-Reason: {description: 'The author of the last change, if one was given.', schema: {type: string}}
+            Gavel-Session: {description: The session that owns an ephemeral key., schema: {$ref: '#/components/schemas/SessionId'}}
           content:
             application/octet-stream: {schema: {type: string, format: binary}}
             '*/*': {schema: {type: string, format: binary}}
@@ -642,10 +647,10 @@ paths:
             Last-Modified: {$ref: '#/components/headers/LastModified'}
             Gavel-Create-Revision: {$ref: '#/components/headers/Number'}
             Gavel-Version: {$ref: '#/components/headers/Number'}
-            Gavel-Author: {description: Absent when not given., schema: {type: string}}
-            Gavel-Identity: {description: 'That made the change, unless it was anonymous.', schema: {type: string}}
-            Gavel-Reason: {description: Absent when not given., schema: {type: string}}
-            Gavel-Session: {description: Of an ephemeral key., schema: {$ref: '#/components/schemas/SessionId'}}
+            Gavel-Author: {description: 'The author of the last change, if one was given.', schema: {type: string}}
+            Gavel-Identity: {description: 'The identity that made the last change, unless it was anonymous.', schema: {type: string}}
+            Gavel-Reason: {description: 'The author of the last change, if one was given.', schema: {type: string}}
+            Gavel-Session: {description: The session that owns an ephemeral key., schema: {$ref: '#/components/schemas/SessionId'}}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
@@ -662,13 +667,13 @@ paths:
       tags: [config]
       operationId: putKey
       x-needs: '`write` on the key, and `read` for a condition.'
-      summary: Set the value. A JSON content type is checked to be JSON.
+      summary: Set a key's value. A value with a JSON content type must be valid JSON.
       parameters:
         - name: session
           in: query
-          description: |
-            The key is ephemeral: it is deleted by the command that ends this session. Without it the
-            key is an ordinary one from now on, whatever it was.
+          description: >-
+            Make the key ephemeral, so that it is deleted with this session. A put without this parameter
+            makes the key permanent.
           schema: {$ref: '#/components/schemas/SessionId'}
         - $ref: '#/components/parameters/GavelLock'
         - $ref: '#/components/parameters/IfMatch'
@@ -678,16 +683,17 @@ paths:
         - $ref: '#/components/parameters/Reason'
       requestBody:
         required: true
-        description: |
-          The value, 0 bytes to 1 MiB; kept with its Content-Type, which may be any, `application/json` too.
-          Without one, or with `*/*`, it is kept as `application/octet-stream`. A Content-Encoding is refused.
+        description: >-
+          The value, up to 1 MiB. It is stored with its Content-Type, which may be any type, including
+          `application/json`. A missing type or `*/*` is stored as `application/octet-stream`. A
+          Content-Encoding is rejected.
         content:
           # Text comes first and JSON is not listed, or generated clients would send a Blob as `{}`.
           text/plain; charset=utf-8: {schema: {type: string}}
           application/octet-stream: {schema: {type: string, format: binary}}
       responses:
         '200':
-          description: The key was there.
+          description: The key was updated.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -697,7 +703,7 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/WasPut'}
         '201':
-          description: The key is new.
+          description: The key was created.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -723,14 +729,14 @@ paths:
     delete:
       tags: [config]
       operationId: deleteKey
-      x-needs: '`write` on all that it may delete, and `read` for a condition.'
-      summary: Delete the key, or, with `recursive`, the key and all keys below it.
+      x-needs: '`write` on every key that the request could delete, and `read` for a condition.'
+      summary: Delete a key, or with `recursive` the key and all keys under it.
       parameters:
         - name: recursive
           in: query
-          description: |
-            Delete the key itself and every key that begins with its name and a '/', at one revision.
-            At most 10,000 keys, else 409 `too-much-at-once`. Not with If-Match or If-None-Match.
+          description: >-
+            Delete the key and every key that starts with its name and a slash, at one revision. More than
+            10,000 keys fail with 409 `too-much-at-once`. Cannot be combined with If-Match or If-None-Match.
           schema: {type: boolean, default: false}
         - $ref: '#/components/parameters/GavelLock'
         - $ref: '#/components/parameters/IfMatch'
@@ -753,7 +759,7 @@ paths:
                 properties:
                   key: {$ref: '#/components/schemas/Name'}
                   revision: {$ref: '#/components/schemas/Revision'}
-                  deleted: {description: How many keys; of a recursive delete., type: integer}
+                  deleted: {description: The number of keys that a recursive delete removed., type: integer}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
@@ -771,25 +777,25 @@ paths:
       tags: [config]
       operationId: getHistory
       x-needs: '`read` on the key, and `history` for an old revision.'
-      summary: The changes of a key, newest first; or, with `from`, how it differs between two revisions.
+      summary: List a key's changes, newest first, or compare two of its revisions.
       parameters:
         - name: key
           in: query
-          description: Whose history it is.
+          description: The key.
           required: true
           schema: {$ref: '#/components/schemas/Name'}
         - name: keys_only
           in: query
-          description: Leave the values out of the list.
+          description: Omit the values from the list.
           allowEmptyValue: true
           schema: {type: boolean, default: false}
         - name: from
           in: query
-          description: Compare the key as of this revision with what it was as of `to`. There are no pages then.
+          description: Compare the key at this revision with the key at `to`. The response is not paginated.
           schema: {$ref: '#/components/schemas/Revision'}
         - name: to
           in: query
-          description: With `from`; now when absent. It may lie before `from`.
+          description: With `from`, the revision to compare with; the default is the current one. It may be lower than `from`.
           schema: {$ref: '#/components/schemas/Revision'}
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
@@ -823,14 +829,13 @@ paths:
     delete:
       tags: [config]
       operationId: eraseHistory
-      x-needs: 'An operator.'
-      summary: Forget all values that a key had before its present one.
-      description: |
-        Watches cannot resume from before the last of these values any more.
+      x-needs: Administrator rights.
+      summary: Erase all previous values of a key.
+      description: Afterwards, watches cannot resume from a position before the last erased value.
       parameters:
         - name: key
           in: query
-          description: Whose past it is.
+          description: The key whose history is erased.
           required: true
           schema: {$ref: '#/components/schemas/Name'}
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -859,11 +864,11 @@ paths:
       tags: [config]
       operationId: rollBack
       x-needs: '`read` and `write` on all its keys, and `history` for an old revision.'
-      summary: Bring a key, or all keys with a prefix, back to what they were at a revision, in one change.
+      summary: Atomically restore a key, or all keys with a prefix, to an earlier revision.
       parameters:
         - name: dry_run
           in: query
-          description: Change nothing; answer what would be changed.
+          description: Report the changes without making them.
           allowEmptyValue: true
           schema: {type: boolean, default: false}
         - $ref: '#/components/parameters/GavelLock'
@@ -878,7 +883,7 @@ paths:
             example: {prefix: app/, to_revision: 30, reason: bad deploy}
       responses:
         '200':
-          description: Done, all of it; or, of a dry run, what would be.
+          description: The rollback is complete. For a dry run, the changes that it would make.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -904,12 +909,12 @@ paths:
     post:
       tags: [config]
       operationId: transact
-      x-needs: 'What each condition and each operation of both branches needs.'
-      summary: Compare, and put, delete and get keys, all at one revision.
-      description: |
-        If every condition in `if` holds, what stands in `then` is done, else what stands in `else`:
-        all of it, or nothing, with a problem. Operations are done in order; a get sees what those
-        before it did. At most 128 conditions and operations in all.
+      x-needs: The permissions for every condition and for every operation in both branches.
+      summary: Atomically compare, put, delete and get keys.
+      description: >-
+        If all conditions in `if` hold, the operations in `then` are executed; otherwise those in `else`. The
+        branch is applied completely, or not at all if an error is returned. Operations run in order, and a
+        get sees earlier writes of its branch. The limit is 128 conditions and operations in total.
       parameters:
         - $ref: '#/components/parameters/Values'
         - $ref: '#/components/parameters/GavelLock'
@@ -924,7 +929,7 @@ paths:
             example: {if: [{key: a, exists: true}, {lock: deploy, token: 9}], then: [{put: {key: a, value: {n: 1}}}, {get: {key: c}}]}
       responses:
         '200':
-          description: One branch was done, `then` or `else`.
+          description: The `then` or the `else` branch was executed.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -951,13 +956,13 @@ paths:
       tags: [config]
       operationId: listSchemas
       x-needs: '`read` or `schema` on some key.'
-      summary: List the schemas, without their texts.
+      summary: List the schemas, without their contents.
       parameters:
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
       responses:
         '200':
-          description: All of them, read at one revision.
+          description: The complete list, read at one revision.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -995,13 +1000,13 @@ paths:
       tags: [config]
       operationId: getSchema
       x-needs: '`read` or `schema` on some key with the prefix.'
-      summary: The schema of that very prefix.
+      summary: Get the schema of exactly this prefix.
       parameters:
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
       responses:
         '200':
-          description: As it was set.
+          description: The schema as it was set.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1023,18 +1028,18 @@ paths:
     put:
       tags: [config]
       operationId: setSchema
-      x-needs: '`schema` on the prefix, and `read` unless it is forced.'
-      summary: Set the schema that values of keys with the prefix have to fit, unless one that is there does not.
+      x-needs: '`schema` on the prefix, and `read` unless `force` is set.'
+      summary: Set the schema for a prefix, provided that the existing values match it.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
         - name: check
           in: query
-          description: Only look at what is there, and set nothing.
+          description: Validate the existing values without setting the schema.
           allowEmptyValue: true
           schema: {type: boolean, default: false}
         - name: force
           in: query
-          description: Set it without a look at what is there.
+          description: Set the schema without validating the existing values.
           schema: {type: boolean, default: false}
       requestBody:
         required: true
@@ -1043,7 +1048,7 @@ paths:
           application/schema+json: {schema: {}}
       responses:
         '200':
-          description: Set; or, with `check`, what was found.
+          description: The schema was set. With `check`, the result of the validation.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1071,12 +1076,12 @@ paths:
       tags: [config]
       operationId: removeSchema
       x-needs: '`schema` on the prefix.'
-      summary: Remove it.
+      summary: Delete the schema of a prefix.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
       responses:
         '200':
-          description: Done.
+          description: The change was applied.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1099,13 +1104,13 @@ paths:
       tags: [config]
       operationId: listQuotas
       x-needs: '`read` or `quota` on some key.'
-      summary: List the quotas, that of everything first, and how much of each is in use.
+      summary: List the quotas and their usage, starting with the cluster-wide quota.
       parameters:
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
       responses:
         '200':
-          description: All of them, read at one revision.
+          description: The complete list, read at one revision.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1129,8 +1134,8 @@ paths:
     put:
       tags: [config]
       operationId: setQuota
-      x-needs: '`quota` on everything.'
-      summary: Set the quota of everything, in place of the one there was.
+      x-needs: '`quota` on all keys.'
+      summary: Set or replace the cluster-wide quota.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
       requestBody:
@@ -1140,7 +1145,7 @@ paths:
             schema: {$ref: '#/components/schemas/QuotaBounds'}
       responses:
         '200':
-          description: Done.
+          description: The change was applied.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1161,13 +1166,13 @@ paths:
     delete:
       tags: [config]
       operationId: removeQuota
-      x-needs: '`quota` on everything.'
-      summary: Remove the quota of everything. The limits of the state are left.
+      x-needs: '`quota` on all keys.'
+      summary: Remove the cluster-wide quota. The built-in limits still apply.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
       responses:
         '200':
-          description: Done.
+          description: The change was applied.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1192,7 +1197,7 @@ paths:
       tags: [config]
       operationId: setQuotaOfPrefix
       x-needs: '`quota` on the prefix.'
-      summary: Set the quota of the keys with the prefix, in place of the one there was.
+      summary: Set or replace the quota of a prefix.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
       requestBody:
@@ -1202,7 +1207,7 @@ paths:
             schema: {$ref: '#/components/schemas/QuotaBoundsOfPrefix'}
       responses:
         '200':
-          description: Done.
+          description: The change was applied.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1225,12 +1230,12 @@ paths:
       tags: [config]
       operationId: removeQuotaOfPrefix
       x-needs: '`quota` on the prefix.'
-      summary: Remove it.
+      summary: Delete the quota of a prefix.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
       responses:
         '200':
-          description: Done.
+          description: The change was applied.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1252,13 +1257,12 @@ paths:
     get:
       tags: [watches]
       operationId: watch
-      x-needs: '`read` on some of what it asks for.'
-      summary: Changes as they happen, as Server-Sent Events or, with `wait`, as one JSON document.
-      description: |
-        At least one of `prefix`, `key`, `locks` and `members` is needed; the first three may be
-        repeated. Events are `put`, `delete`, `lock`, `member`, `bookmark`, `reset` and `access`; `id` is a
-        position, a revision and the history that it counts in, and stands only on the last event of
-        a revision.
+      x-needs: '`read` on at least part of what is watched.'
+      summary: Watch changes as Server-Sent Events, or long-poll for them with `wait`.
+      description: >-
+        At least one of `prefix`, `key`, `locks` and `members` is required; the first three may be repeated.
+        The events are `put`, `delete`, `lock`, `member`, `bookmark`, `reset` and `access`. Only the last
+        event of a revision has an `id`, which is the position to resume from.
       parameters:
         - $ref: '#/components/parameters/WatchedPrefixes'
         - $ref: '#/components/parameters/WatchedKeys'
@@ -1268,7 +1272,7 @@ paths:
         - $ref: '#/components/parameters/Snapshot'
         - name: wait
           in: query
-          description: Answer one JSON document, at once if there is something, else within this time (at most 10m).
+          description: Return one JSON document as soon as there are events, or after this time (at most 10m).
           schema: {$ref: '#/components/schemas/Duration'}
         - $ref: '#/components/parameters/Values'
         - $ref: '#/components/parameters/LastEventId'
@@ -1280,8 +1284,8 @@ paths:
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
             Gavel-Partial: {$ref: '#/components/headers/Partial'}
-            Cache-Control: {description: no-store; of a stream., schema: {type: string}}
-            X-Accel-Buffering: {description: no; of a stream., schema: {type: string}}
+            Cache-Control: {description: '`no-store` for a stream.', schema: {type: string}}
+            X-Accel-Buffering: {description: '`no` for a stream.', schema: {type: string}}
           content:
             application/json:
               schema:
@@ -1293,11 +1297,11 @@ paths:
                     items: {$ref: '#/components/schemas/Event'}
                   since: {$ref: '#/components/schemas/Revision'}
                   position:
-                    description: The same and the history, `since` of the next request.
+                    description: The revision and the id of the cluster's history. Pass it as `since` in the next request.
                     allOf: [{$ref: '#/components/schemas/Position'}]
             text/event-stream:
               schema:
-                description: Each event as StreamEvent says.
+                description: Each event is a StreamEvent.
                 type: string
                 contentSchema: {$ref: '#/components/schemas/StreamEvent'}
         '400': {$ref: '#/components/responses/Problem'}
@@ -1313,11 +1317,11 @@ paths:
     get:
       tags: [watches]
       operationId: streamEvents
-      x-needs: '`read` on some of what it asks for.'
-      summary: The stream of `/v1/watch`, for generated clients and for `onmessage` of an EventSource.
-      description: |
-        Its events have no names: the data of each has the kind as `event`. The stream begins with
-        `retry: 500`. At least one of `prefix`, `key`, `locks` and `members` is needed.
+      x-needs: '`read` on at least part of what is watched.'
+      summary: Watch changes as unnamed events, for generated clients and `EventSource.onmessage`.
+      description: >-
+        This is the stream of `/v1/watch`, but the type of each event is in the `event` field of its data. The
+        stream starts with `retry: 500`. At least one of `prefix`, `key`, `locks` and `members` is required.
       parameters:
         - $ref: '#/components/parameters/WatchedPrefixes'
         - $ref: '#/components/parameters/WatchedKeys'
@@ -1334,8 +1338,8 @@ paths:
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
             Gavel-Partial: {$ref: '#/components/headers/Partial'}
-            Cache-Control: {description: no-store., schema: {type: string}}
-            X-Accel-Buffering: {description: no., schema: {type: string}}
+            Cache-Control: {description: Always `no-store`., schema: {type: string}}
+            X-Accel-Buffering: {description: Always `no`., schema: {type: string}}
           content:
             text/event-stream:
               schema: {$ref: '#/components/schemas/StreamEvent'}
@@ -1352,39 +1356,39 @@ paths:
     get:
       tags: [watches]
       operationId: getPulse
-      x-needs: '`read` on something. `health` needs `read` on members, and `changed` is only about what may be read.'
-      summary: That something has changed, and how members and holders are, as Server-Sent Events.
-      description: |
-        For those who show the state to people. Events are `beat`, `changed`, `health`, `leases` and
-        `access`. None has an `id`, for there is nothing to resume. The first `changed` comes at once:
-        whoever reads after it is told of later changes.
+      x-needs: Any `read` permission. `health` requires `read` on members, and `changed` covers only what the caller may read.
+      summary: Stream change notifications, cluster health and session TTLs as Server-Sent Events.
+      description: >-
+        This stream is for user interfaces. The events are `beat`, `changed`, `health`, `leases` and `access`.
+        They have no `id`, and the stream cannot be resumed. The first `changed` is sent immediately; a client
+        that reads after receiving it is notified of later changes.
       parameters:
         - name: prefix
           in: query
-          description: Keys that start with this; empty for all.
+          description: Keys with this prefix. An empty prefix matches all keys.
           schema: {type: array, items: {type: string}}
           explode: true
         - name: key
           in: query
-          description: This key.
+          description: A single key.
           schema: {type: array, items: {$ref: '#/components/schemas/Name'}}
           explode: true
         - name: locks
           in: query
-          description: Locks whose names start with this; empty for all.
+          description: Locks with this prefix. An empty prefix matches all locks.
           schema: {type: array, items: {type: string}}
           explode: true
         - name: lock
           in: query
-          description: This lock, and the leases of its first 16 holders.
+          description: A single lock, and the remaining TTLs of its first 16 holders.
           schema: {$ref: '#/components/schemas/Name'}
         - name: session
           in: query
-          description: This session, what it holds and waits for, and its lease.
+          description: A single session, with its locks, waits and remaining TTL.
           schema: {$ref: '#/components/schemas/SessionId'}
         - name: members
           in: query
-          description: Changes of the member set, and `health`.
+          description: Membership changes and `health` events.
           allowEmptyValue: true
           schema: {type: boolean, default: false}
       responses:
@@ -1396,11 +1400,11 @@ paths:
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
             Gavel-Partial: {$ref: '#/components/headers/Partial'}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
-            X-Accel-Buffering: {description: It is no., schema: {type: string}}
+            X-Accel-Buffering: {description: Always `no`., schema: {type: string}}
           content:
             text/event-stream:
               schema:
-                description: Each event as PulseEvent says.
+                description: Each event is a PulseEvent.
                 type: string
                 contentSchema: {$ref: '#/components/schemas/PulseEvent'}
         '400': {$ref: '#/components/responses/Problem'}
@@ -1414,15 +1418,15 @@ paths:
     get:
       tags: [watches]
       operationId: listLatestChanges
-      x-needs: '`read` on something.'
-      summary: The latest changes of keys and members, and locks that were lost or broken, without values.
+      x-needs: Any `read` permission.
+      summary: List recent key changes, membership changes and lost or broken locks, without values.
       parameters:
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
         - $ref: '#/components/parameters/Limit'
       responses:
         '200':
-          description: The newest first, as far back as watches can resume.
+          description: The changes, newest first, as far back as the watch history reaches.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1452,10 +1456,10 @@ paths:
       tags: [members]
       operationId: listMembers
       x-needs: '`read` on members.'
-      summary: The members, as this one knows them.
+      summary: List the members, as seen by this member.
       responses:
         '200':
-          description: The members of the epoch that governs and of those that will.
+          description: The members of the current epoch and of pending epochs.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1468,13 +1472,13 @@ paths:
                 properties:
                   epoch: {type: integer}
                   alpha: {type: integer}
-                  member_id: {description: The member whose view this is., type: integer}
-                  leader_id: {description: '0: none is known.', type: integer}
+                  member_id: {description: The responding member., type: integer}
+                  leader_id: {description: 'The leader, or 0 if none is known.', type: integer}
                   members:
                     type: array
                     items: {$ref: '#/components/schemas/Member'}
                   pending:
-                    description: Sets that are decided and do not govern yet, in order.
+                    description: Member sets that are committed but not yet in effect, in order.
                     type: array
                     items:
                       type: object
@@ -1485,7 +1489,7 @@ paths:
                         voters: {type: array, items: {$ref: '#/components/schemas/MemberId'}}
                         learners: {type: array, items: {$ref: '#/components/schemas/MemberId'}}
                   removed:
-                    description: The last 64 members that were removed, the oldest first.
+                    description: The last 64 removed members, oldest first.
                     type: array
                     items: {$ref: '#/components/schemas/MemberMention'}
         '400': {$ref: '#/components/responses/Problem'}
@@ -1497,8 +1501,8 @@ paths:
     post:
       tags: [members]
       operationId: addMember
-      x-needs: '`write` on members, or an invitation.'
-      summary: Add a member. It is a learner; one that is to vote gets its vote once it has caught up.
+      x-needs: '`write` on members, or a join token.'
+      summary: Add a member. A new voter starts as a learner and is promoted when it has caught up.
       parameters:
         - $ref: '#/components/parameters/DryRun'
         - $ref: '#/components/parameters/Force'
@@ -1508,12 +1512,12 @@ paths:
         - $ref: '#/components/parameters/IdempotencyKey'
         - name: Gavel-Levels
           in: header
-          description: The format levels that a program knows which registers itself. Without it, only level 1.
+          description: The format levels that the joining member supports. The default is level 1 only.
           schema: {type: string, pattern: '^[1-9][0-9]{0,4}-[1-9][0-9]{0,4}$'}
           example: 1-4
         - name: Prefer
           in: header
-          description: With `registered-role` a member that joins keeps the role with which it was added. Other values are ignored.
+          description: With `registered-role`, a joining member keeps the role with which it was added. Other values are ignored.
           schema: {type: string}
           example: registered-role
       requestBody:
@@ -1524,7 +1528,7 @@ paths:
             example: {name: n4, peer_address: 'db4:7500', role: voter}
       responses:
         '200':
-          description: Of a dry run, the plan.
+          description: The plan of a dry run.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1533,7 +1537,7 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/MemberPlan'}
         '202':
-          description: The member is decided on and may come.
+          description: The addition is committed, and the member can join.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1557,7 +1561,7 @@ paths:
       tags: [members]
       operationId: replaceVoters
       x-needs: '`write` on members.'
-      summary: Make these the voters. Other voters are removed, learners stay.
+      summary: Replace the set of voters. Voters that are not listed are removed; learners remain.
       parameters:
         - $ref: '#/components/parameters/DryRun'
         - $ref: '#/components/parameters/Force'
@@ -1583,7 +1587,7 @@ paths:
             example: {voters: [1, 2, 4]}
       responses:
         '200':
-          description: The new set governs; or, of a dry run, the plan.
+          description: The new member set is in effect. For a dry run, the plan.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1595,7 +1599,7 @@ paths:
                   - $ref: '#/components/schemas/MembersChanged'
                   - $ref: '#/components/schemas/MemberPlan'
         '202':
-          description: Decided, but the new voters cannot go on alone yet.
+          description: The change is committed, but the new voters still depend on the old ones.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1622,7 +1626,7 @@ paths:
       tags: [members]
       operationId: getMember
       x-needs: '`read` on members.'
-      summary: One member, as this one knows it.
+      summary: Get a member, as seen by this member.
       responses:
         '200':
           description: The member.
@@ -1644,8 +1648,8 @@ paths:
       tags: [members]
       operationId: updateMember
       x-needs: '`write` on members.'
-      summary: Change the peer address that is recorded of a member.
-      description: It holds at once and makes no new epoch. At format level 1 the answer is 409 `needs-level`.
+      summary: Change a member's recorded peer address.
+      description: The change takes effect immediately and creates no new epoch. At format level 1 it fails with 409 `needs-level`.
       parameters:
         - $ref: '#/components/parameters/DryRun'
         - $ref: '#/components/parameters/Force'
@@ -1662,11 +1666,11 @@ paths:
               additionalProperties: false
               required: [peer_address]
               properties:
-                peer_address: {description: 'HOST:PORT, where the other members reach it.', type: string, maxLength: 256}
+                peer_address: {description: 'The HOST:PORT at which the other members reach this member.', type: string, maxLength: 256}
             example: {peer_address: 'db2:7500'}
       responses:
         '200':
-          description: It is recorded; or, of a dry run, the plan.
+          description: The address was recorded. For a dry run, the plan.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1678,7 +1682,7 @@ paths:
                   - $ref: '#/components/schemas/MembersChanged'
                   - $ref: '#/components/schemas/MemberPlan'
         '202':
-          description: Recorded, but an earlier change of voters is not settled yet.
+          description: The address was recorded, but an earlier change of voters is not complete yet.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1701,7 +1705,7 @@ paths:
       tags: [members]
       operationId: removeMember
       x-needs: '`write` on members.'
-      summary: Remove a member. Its number is never given out again.
+      summary: Remove a member. Its id is never reused.
       parameters:
         - $ref: '#/components/parameters/DryRun'
         - $ref: '#/components/parameters/Force'
@@ -1711,7 +1715,7 @@ paths:
         - $ref: '#/components/parameters/IdempotencyKey'
       responses:
         '200':
-          description: The new set governs; or, of a dry run, the plan.
+          description: The new member set is in effect. For a dry run, the plan.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1723,7 +1727,7 @@ paths:
                   - $ref: '#/components/schemas/MembersChanged'
                   - $ref: '#/components/schemas/MemberPlan'
         '202':
-          description: Decided, but the new voters cannot go on alone yet.
+          description: The change is committed, but the new voters still depend on the old ones.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1747,16 +1751,17 @@ paths:
       tags: [members]
       operationId: upgrade
       x-needs: '`write` on members.'
-      summary: Raise the cluster to the newest format level that this member knows.
+      summary: Finalise an upgrade by raising the cluster to this member's newest format level.
       description: >-
-        No member can go back to an older program afterwards. Every member must know the level and be heard from
-        after the request, else the answer is 409 `upgrade-blocked` with the `obstacles`. Safe to repeat. After 504
-        `outcome-unknown` the rise goes on by itself once one member has marked its directory.
+        Afterwards no member can be rolled back to an older version. Every member must support the level and
+        be reachable after the request arrives; otherwise the response is 409 `upgrade-blocked` with
+        `obstacles`. The request is safe to retry. After 504 `outcome-unknown`, the upgrade continues
+        automatically once one member has marked its data directory.
       parameters:
         - $ref: '#/components/parameters/DryRun'
       responses:
         '200':
-          description: The cluster is at that level; or, of a dry run, it can rise to it.
+          description: The cluster is at the new level. For a dry run, the upgrade is possible.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1767,7 +1772,7 @@ paths:
                 type: object
                 required: [from_level, format_level, dry_run]
                 properties:
-                  from_level: {description: The level when the request came., type: integer}
+                  from_level: {description: The format level before the request., type: integer}
                   format_level: {type: integer}
                   dry_run: {type: boolean}
               example: {from_level: 1, format_level: 2, dry_run: false}
@@ -1785,10 +1790,11 @@ paths:
       tags: [members]
       operationId: handLeadershipOver
       x-needs: '`write` on members.'
-      summary: Let another voter lead.
+      summary: Transfer leadership to another voter.
       description: >-
-        Answered when it does. Without a member the leader chooses the one that is furthest among the
-        others. Safe to repeat when `member_id` says who is to lead, or `instead_of` who is not.
+        The response is sent when the new leader has taken over. By default the leader chooses the most
+        up-to-date other voter. The request is safe to retry if it has `member_id`, which names the new
+        leader, or `instead_of`, which names a member that must not be the leader.
       parameters:
         - $ref: '#/components/parameters/Force'
       requestBody:
@@ -1805,7 +1811,7 @@ paths:
             example: {member_id: 2}
       responses:
         '200':
-          description: It leads.
+          description: The member is the leader.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1837,7 +1843,7 @@ paths:
       tags: [members]
       operationId: promoteMember
       x-needs: '`write` on members.'
-      summary: Give a learner a vote.
+      summary: Promote a learner to a voter.
       parameters:
         - $ref: '#/components/parameters/DryRun'
         - $ref: '#/components/parameters/Force'
@@ -1847,7 +1853,7 @@ paths:
         - $ref: '#/components/parameters/IdempotencyKey'
       responses:
         '200':
-          description: The new set governs; or, of a dry run, the plan.
+          description: The new member set is in effect. For a dry run, the plan.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1859,7 +1865,7 @@ paths:
                   - $ref: '#/components/schemas/MembersChanged'
                   - $ref: '#/components/schemas/MemberPlan'
         '202':
-          description: Decided, but the new voters cannot go on alone yet.
+          description: The change is committed, but the new voters still depend on the old ones.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1885,7 +1891,7 @@ paths:
       tags: [members]
       operationId: demoteMember
       x-needs: '`write` on members.'
-      summary: Take the vote from a voter, or the wish for one from a learner.
+      summary: Demote a voter to a learner, or cancel a learner's pending promotion.
       parameters:
         - $ref: '#/components/parameters/DryRun'
         - $ref: '#/components/parameters/Force'
@@ -1895,7 +1901,7 @@ paths:
         - $ref: '#/components/parameters/IdempotencyKey'
       responses:
         '200':
-          description: The new set governs; or, of a dry run, the plan.
+          description: The new member set is in effect. For a dry run, the plan.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1907,7 +1913,7 @@ paths:
                   - $ref: '#/components/schemas/MembersChanged'
                   - $ref: '#/components/schemas/MemberPlan'
         '202':
-          description: Decided, but the new voters cannot go on alone yet.
+          description: The change is committed, but the new voters still depend on the old ones.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1931,13 +1937,13 @@ paths:
       tags: [access]
       operationId: getAccess
       x-needs: 'Nothing.'
-      summary: Whether access control is on, and who the caller is.
+      summary: Get the state of access control and the caller's identity.
       parameters:
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
       responses:
         '200':
-          description: As of one revision.
+          description: The state at one revision.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1956,13 +1962,13 @@ paths:
     post:
       tags: [access]
       operationId: enableAccess
-      x-needs: 'An operator at the Unix socket. Once it is on, any operator.'
-      summary: Switch access control on, for good. Anonymous keeps all its rights.
+      x-needs: Administrator rights over the Unix socket. Once access control is enabled, any administrator.
+      summary: Enable access control permanently. Anonymous clients keep all their permissions.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
       responses:
         '200':
-          description: It is on.
+          description: Access control is enabled.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1984,32 +1990,32 @@ paths:
     get:
       tags: [access]
       operationId: explainAccess
-      x-needs: 'An operator, unless the caller asks about itself.'
-      summary: Whether an identity may do something, and by which rule.
+      x-needs: Administrator rights, unless the caller checks its own permissions.
+      summary: Check whether an identity has a permission, and which rule grants it.
       parameters:
         - name: identity
           in: query
-          description: The caller when absent.
+          description: The identity to check. The default is the caller.
           schema: {$ref: '#/components/schemas/AccessName'}
         - name: realm
           in: query
-          description: What the verb is about.
+          description: The type of resource.
           required: true
           schema: {type: string, enum: [config, locks, members]}
         - name: verb
           in: query
-          description: One of that realm.
+          description: A verb of that realm.
           required: true
           schema: {$ref: '#/components/schemas/Verb'}
         - name: name
           in: query
-          description: A key or a lock. Empty, or with a slash at its end, it stands for all below it.
+          description: A key or lock name. An empty name, or one with a trailing slash, means all names under it.
           schema: {type: string, maxLength: 400}
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
       responses:
         '200':
-          description: Yes or no.
+          description: The result of the check.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -2031,7 +2037,7 @@ paths:
     get:
       tags: [access]
       operationId: listPolicies
-      x-needs: 'An operator.'
+      x-needs: Administrator rights.
       summary: List the policies, by name.
       parameters:
         - $ref: '#/components/parameters/Consistency'
@@ -2062,7 +2068,7 @@ paths:
     get:
       tags: [access]
       operationId: getPolicy
-      x-needs: 'An operator.'
+      x-needs: Administrator rights.
       summary: Read a policy.
       parameters:
         - $ref: '#/components/parameters/Consistency'
@@ -2088,8 +2094,8 @@ paths:
     put:
       tags: [access]
       operationId: setPolicy
-      x-needs: 'An operator.'
-      summary: Make a policy, or replace it.
+      x-needs: Administrator rights.
+      summary: Create or replace a policy.
       parameters:
         - $ref: '#/components/parameters/Now'
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -2112,7 +2118,7 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/AccessChanged'}
         '201':
-          description: Made.
+          description: Created.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -2134,8 +2140,8 @@ paths:
     delete:
       tags: [access]
       operationId: removePolicy
-      x-needs: 'An operator.'
-      summary: Remove a policy that no identity has.
+      x-needs: Administrator rights.
+      summary: Delete a policy that no identity uses.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/IfMatch'
@@ -2165,7 +2171,7 @@ paths:
     get:
       tags: [access]
       operationId: listIdentities
-      x-needs: 'An operator.'
+      x-needs: Administrator rights.
       summary: List the identities, by name.
       parameters:
         - $ref: '#/components/parameters/Consistency'
@@ -2196,7 +2202,7 @@ paths:
     get:
       tags: [access]
       operationId: getIdentity
-      x-needs: 'An operator.'
+      x-needs: Administrator rights.
       summary: Read an identity.
       parameters:
         - $ref: '#/components/parameters/Consistency'
@@ -2222,8 +2228,8 @@ paths:
     put:
       tags: [access]
       operationId: setIdentity
-      x-needs: 'An operator.'
-      summary: Make an identity, or replace it.
+      x-needs: Administrator rights.
+      summary: Create or replace an identity.
       parameters:
         - $ref: '#/components/parameters/Now'
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -2246,7 +2252,7 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/AccessChanged'}
         '201':
-          description: Made.
+          description: Created.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -2269,8 +2275,8 @@ paths:
     delete:
       tags: [access]
       operationId: removeIdentity
-      x-needs: 'An operator.'
-      summary: Remove an identity and its tokens.
+      x-needs: Administrator rights.
+      summary: Delete an identity and its access tokens.
       parameters:
         - $ref: '#/components/parameters/Now'
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -2301,12 +2307,12 @@ paths:
     get:
       tags: [access]
       operationId: listTokens
-      x-needs: 'An operator.'
-      summary: List tokens and invitations, by id.
+      x-needs: Administrator rights.
+      summary: List access tokens and join tokens, by id.
       parameters:
         - name: identity
           in: query
-          description: Only its tokens.
+          description: List only the access tokens of this identity.
           schema: {type: string}
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
@@ -2332,8 +2338,8 @@ paths:
     post:
       tags: [access]
       operationId: createToken
-      x-needs: 'An operator.'
-      summary: Make a token.
+      x-needs: Administrator rights.
+      summary: Create an access token.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
       requestBody:
@@ -2344,7 +2350,7 @@ paths:
             example: {identity: web, ttl: 720h}
       responses:
         '201':
-          description: Made. Only this answer has the secret.
+          description: Created. Only this response contains the secret.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -2354,7 +2360,7 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/TokenMade'}
         '200':
-          description: A repeat under the same Idempotency-Key, without the secret.
+          description: The response to a retry with the same Idempotency-Key. It omits the secret.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -2385,8 +2391,8 @@ paths:
     delete:
       tags: [access]
       operationId: revokeToken
-      x-needs: 'An operator.'
-      summary: Revoke a token or an invitation.
+      x-needs: Administrator rights.
+      summary: Revoke an access token or a join token.
       parameters:
         - $ref: '#/components/parameters/Now'
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -2415,7 +2421,7 @@ paths:
       tags: [access]
       operationId: inviteMember
       x-needs: '`write` on members.'
-      summary: Make a token that lets one data directory join under one name, within an hour.
+      summary: Create a join token, valid for one hour, one member name and one data directory.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
       requestBody:
@@ -2426,7 +2432,7 @@ paths:
             example: {name: n4}
       responses:
         '201':
-          description: Made. Only this answer has the secret.
+          description: Created. Only this response contains the secret.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -2436,7 +2442,7 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/TokenMade'}
         '200':
-          description: A repeat under the same Idempotency-Key, without the secret.
+          description: The response to a retry with the same Idempotency-Key. It omits the secret.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -2461,7 +2467,7 @@ paths:
       tags: [operations]
       operationId: getStatus
       x-needs: '`read` on members.'
-      summary: What this member knows of itself.
+      summary: Get this member's status.
       responses:
         '200':
           description: The status.
@@ -2484,10 +2490,10 @@ paths:
       tags: [operations]
       operationId: getHealth
       x-needs: '`read` on members.'
-      summary: What is wrong with the cluster and what to do, as far as this member can tell.
+      summary: Get the cluster's health, with problems and advice, as seen by this member.
       responses:
         '200':
-          description: Also when something is wrong.
+          description: The health report. The status is 200 even if it lists problems.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -2507,28 +2513,29 @@ paths:
       tags: [operations]
       operationId: getBackup
       x-needs: '`backup`.'
-      summary: A consistent copy of the whole state.
+      summary: Download a consistent backup of the whole state.
       description: |
-        Sent piece by piece from what this member has on its disk, as fast as it is taken; the client
-        has ten minutes for each piece. The connection ends with it. What was acknowledged before it was
-        asked for is in it, so the member writes its state first. With `consistency=stale` it is what
-        this member has, and needs no leader. Two at once; one more is 503 `overloaded`.
+        The member writes its state to disk and streams it from there, so the backup contains every write
+        acknowledged before the request. The client has ten minutes to read each chunk, and the connection
+        closes at the end. With `consistency=stale` the backup has this member's current state and needs no
+        leader. A member serves two backups at a time; a third gets 503 `overloaded`.
 
-        The form is the line `gavel-backup 1`, then frames: length and CRC-32C of the payload, 32 bits
-        each, least significant byte first, and the payload, whose first byte is its kind. The last one
-        (`E`) holds the number of the others and a digest of them: without it the copy is not complete.
+        The file starts with the line `gavel-backup 1`, followed by frames. A frame has the length and the
+        CRC-32C of its payload (32 bits each, little-endian), then the payload, whose first byte is its type.
+        The last frame (`E`) contains the number of other frames and their digest. A file without it is
+        incomplete.
       parameters:
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
       responses:
         '200':
-          description: The copy. `Gavel-Revision` is that of the state in it.
+          description: The backup. `Gavel-Revision` is the revision of its state.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
-            X-Accel-Buffering: {description: It is no., schema: {type: string}}
+            X-Accel-Buffering: {description: Always `no`., schema: {type: string}}
           content:
             application/vnd.gavel.backup: {schema: {type: string, contentMediaType: application/vnd.gavel.backup}}
         '400': {$ref: '#/components/responses/Problem'}
@@ -2544,7 +2551,7 @@ paths:
       tags: [operations]
       operationId: getLivez
       x-needs: 'Nothing. With `verbose`, `read` on members.'
-      summary: Whether the member's core answers.
+      summary: Check that the member is responsive (liveness probe).
       parameters:
         - $ref: '#/components/parameters/Verbose'
       responses:
@@ -2568,7 +2575,7 @@ paths:
       tags: [operations]
       operationId: getReadyz
       x-needs: 'Nothing. With `verbose`, `read` on members.'
-      summary: Whether the member serves.
+      summary: Check that the member can serve requests (readiness probe).
       parameters:
         - $ref: '#/components/parameters/Verbose'
       responses:
@@ -2592,7 +2599,7 @@ paths:
       tags: [operations]
       operationId: getMetrics
       x-needs: '`read` on members.'
-      summary: Metrics in the text format of Prometheus.
+      summary: Get metrics in the Prometheus text format.
       responses:
         '200':
           description: The metrics.
@@ -2613,7 +2620,7 @@ paths:
       tags: [operations]
       operationId: getOpenApiYaml
       x-needs: 'Nothing.'
-      summary: This document.
+      summary: Get this document as YAML.
       security: []
       responses:
         '200':
@@ -2632,7 +2639,7 @@ paths:
       tags: [operations]
       operationId: getOpenApiJson
       x-needs: 'Nothing.'
-      summary: This document, as JSON.
+      summary: Get this document as JSON.
       security: []
       responses:
         '200':
@@ -2651,11 +2658,11 @@ paths:
       tags: [operations]
       operationId: getPage
       x-needs: 'Nothing.'
-      summary: The page for people.
+      summary: Get the web UI.
       security: []
       responses:
         '200':
-          description: The page.
+          description: The HTML page of the web UI.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -2672,13 +2679,13 @@ paths:
       tags: [operations]
       operationId: getPageFile
       x-needs: 'Nothing.'
-      summary: A file of the page. Their names may change with any release.
+      summary: Get a file of the web UI. File names may change in any release.
       security: []
       parameters:
         - name: file
           in: path
           required: true
-          description: Its name.
+          description: The file name.
           schema: {type: string, minLength: 1, examples: [gavel.css, main.js]}
           example: gavel.css
       responses:
@@ -2705,111 +2712,119 @@ components:
       type: http
       scheme: bearer
       bearerFormat: gavel_ID_SECRET
-      description: It decides over a certificate and the Unix socket. Without any proof the caller is `anonymous`.
+      description: >-
+        An access token. It takes precedence over a client certificate and the Unix socket. A caller without
+        credentials is `anonymous`.
     certificate:
       type: mutualTLS
-      description: It speaks for the identity that lists its URI, else its DNS name, else its common name.
+      description: >-
+        A client certificate. It authenticates the identity that lists its URI, its DNS name or its common
+        name, in that order.
 
   parameters:
     AccessNameInPath:
       name: name
       in: path
       required: true
-      description: Of the policy or identity.
+      description: The name of the policy or identity.
       schema: {$ref: '#/components/schemas/AccessName'}
     Now:
       name: now
       in: query
-      description: Also end the sessions that the change leaves without a right. Of a token, all sessions of its identity.
+      description: >-
+        Also close the sessions that lose a permission through this change. For an access token, close all
+        sessions of its identity.
       schema: {type: boolean}
     SessionIdInPath:
       name: id
       in: path
       required: true
-      description: The session, as it was named when it was made.
+      description: The session id.
       schema: {$ref: '#/components/schemas/SessionId'}
     LockName:
       name: name
       in: path
       required: true
-      description: The rest of the path, slashes included.
+      description: The name. It is the rest of the path, including slashes.
       schema: {$ref: '#/components/schemas/Name'}
     Key:
       name: key
       in: path
       required: true
-      description: The rest of the path, slashes included.
+      description: The name. It is the rest of the path, including slashes.
       schema: {$ref: '#/components/schemas/Name'}
     RulePrefixInPath:
       name: prefix
       in: path
       required: true
-      description: All the rest of the path, slashes included. Keys that begin with it, bytewise; it need not end with a segment.
+      description: >-
+        The key prefix. It is the rest of the path, including slashes. It is matched byte by byte and need not
+        end at a slash.
       schema: {$ref: '#/components/schemas/RulePrefix'}
     Consistency:
       name: consistency
       in: query
-      description: '`stale` answers at once from the state of this member.'
+      description: With `stale`, the member responds immediately from its local state.
       schema: {type: string, enum: [linearizable, stale], default: linearizable}
     MinRevision:
       name: min_revision
       in: query
-      description: Wait until this member has executed this revision (read your own writes anywhere).
+      description: Wait until this member has applied this revision. Use it to read your own writes on any member.
       schema: {$ref: '#/components/schemas/Revision'}
     Limit:
       name: limit
       in: query
-      description: Entries of a page.
+      description: The maximum number of entries in a page.
       schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
     CursorInQuery:
       name: cursor
       in: query
-      description: '`next_cursor` of the page before, in the same list; opaque.'
+      description: The opaque `next_cursor` from the previous page of the same list.
       schema: {$ref: '#/components/schemas/Cursor'}
     Prefix:
       name: prefix
       in: query
-      description: Only names that start with this.
+      description: List only names with this prefix.
       schema: {type: string, maxLength: 400, default: ''}
     Verbose:
       name: verbose
       in: query
-      description: Say what was looked at.
+      description: List the individual checks.
       allowEmptyValue: true
       schema: {type: boolean, default: false}
     MemberIdInPath:
       name: id
       in: path
       required: true
-      description: The member's number.
+      description: The member id.
       schema: {$ref: '#/components/schemas/MemberId'}
     DryRun:
       name: dry_run
       in: query
-      description: Change nothing; answer what the change would do, as far as this member knows.
+      description: Report the effect of the change, as seen by this member, without making it.
       allowEmptyValue: true
       schema: {type: boolean, default: false}
     Force:
       name: force
       in: query
-      description: Change the members even where that is unsafe.
+      description: Make the change even if it is unsafe.
       schema: {type: boolean, default: false}
     BasedOn:
       name: epoch
       in: query
-      description: Only if this is the number of the newest epoch, pending ones included; else 409 `epoch-mismatch`.
+      description: Make the change only if this is the newest epoch, including pending ones; otherwise 409 `epoch-mismatch`.
       schema: {type: integer, minimum: 1}
     IdempotencyKey:
       name: Idempotency-Key
       in: header
       description: |
-        Makes the write safe to retry: a repeat with the same key gets the first outcome. A lock, key or session
-        that the first attempt gave and that is gone by then is not said to be there.
+        Makes the write safe to retry: a retry with the same key gets the first outcome. A retry does not
+        report a lock, ephemeral key or session as live if it no longer exists.
 
         A **plain key** is any text without the exact form below. It is kept for at least ten minutes, in a table that all clients share.
 
         A **sequenced key** has the form `gavel-seq.CLIENT.SEQUENCE.REVISION`. From format level 8 on, the cluster keeps
-        one record for each client instead of one for each write, and never refuses such a key for lack of space.
+        one record for each client instead of one for each write, and never rejects such a key for lack of space.
         An older cluster treats it as a plain key. Send the same key with every attempt of one write.
 
         - `CLIENT` is a random id of 16 to 64 letters, digits, `-` or `_`. One id has one write open at a time.
@@ -2828,45 +2843,49 @@ components:
     AtRevision:
       name: revision
       in: query
-      description: |
-        As of this revision instead of now; exact, or 410 `compacted`. One that is yet to come: 409
-        `future-revision`. In a list not another one than the cursor's, if there is one; of a key not
-        together with `wait`.
+      description: >-
+        Read at this revision. The result is exact, or the request fails with 410 `compacted` or 409
+        `future-revision`. In a list it must match the cursor's revision. For a single key it cannot be
+        combined with `wait`.
       schema: {$ref: '#/components/schemas/Revision'}
     Values:
       name: values
       in: query
-      description: Each value of the answer is in base64, whatever its content type, and so byte for byte. Of a watch only with `wait`.
+      description: >-
+        Encode every value in base64, whatever its content type, so that its exact bytes are preserved. A
+        watch accepts this only with `wait`.
       schema: {type: string, enum: [base64]}
     Author:
       name: Gavel-Author
       in: header
-      description: Who makes the change, as the client says. UTF-8 without control characters.
+      description: The author of the change, in UTF-8 without control characters. It is not verified.
       schema: {type: string, maxLength: 256}
     Reason:
       name: Gavel-Reason
       in: header
-      description: Why. UTF-8 without control characters.
+      description: The reason for the change, in UTF-8 without control characters.
       schema: {type: string, maxLength: 256}
     MemberAuthor:
       name: Gavel-Author
       in: header
-      description: Who changes the members. It is left out below format level 4, or if it or the reason is unfit for a key's.
+      description: >-
+        The author of the membership change. It is ignored below format level 4, or if the author or the
+        reason would be invalid for a key.
       schema: {type: string}
 
     MemberReason:
       name: Gavel-Reason
       in: header
-      description: Why; likewise.
+      description: The reason for the membership change. It is ignored in the same cases as the author.
       schema: {type: string}
 
     GavelLock:
       name: Gavel-Lock
       in: header
-      description: |
-        `NAME;token=N`, the name percent-encoded: the write is done only while the lock is held with
-        that token, which is looked at when it is executed. Else 409 `stale-token`. With `;session=S`
-        it is that session that must hold it: several that share a lock may have one token.
+      description: >-
+        `NAME;token=N`, with the lock name percent-encoded. The write succeeds only if the lock is held with
+        that fencing token when the write is executed; otherwise 409 `stale-token`. Holders of a shared lock
+        can have the same fencing token, so append `;session=S` to require a specific holder.
       schema: {type: string, pattern: '^([-A-Za-z0-9._~/!$&''()*+=:@]|%[0-9A-Fa-f]{2})+;[ \t]*(token=(0|[1-9][0-9]{0,15})([ \t]*;[ \t]*session=s[1-9][0-9]{0,15})?|session=s[1-9][0-9]{0,15}[ \t]*;[ \t]*token=(0|[1-9][0-9]{0,15}))[ \t]*$', examples: ['deploy/web;token=17', 'deploy/web;token=17;session=s12']}
     IfMatch:
       name: If-Match
@@ -2876,78 +2895,79 @@ components:
     IfNoneMatch:
       name: If-None-Match
       in: header
-      description: Entity tags (RFC 9110), or `*` for no key at all.
+      description: Entity tags (RFC 9110), or `*` to require that the key does not exist.
       schema: {type: string}
     WatchedPrefixes:
       name: prefix
       in: query
-      description: Keys that start with this; empty for all.
+      description: Keys with this prefix. An empty prefix matches all keys.
       schema: {type: array, items: {type: string}}
       explode: true
     WatchedKeys:
       name: key
       in: query
-      description: This key.
+      description: A single key.
       schema: {type: array, items: {$ref: '#/components/schemas/Name'}}
       explode: true
     WatchedLocks:
       name: locks
       in: query
-      description: Locks whose names start with this; empty for all.
+      description: Locks with this prefix. An empty prefix matches all locks.
       schema: {type: array, items: {type: string}}
       explode: true
     WatchedMembers:
       name: members
       in: query
-      description: Changes of the member set.
+      description: Include membership changes.
       allowEmptyValue: true
       schema: {type: boolean, default: false}
     Since:
       name: since
       in: query
-      description: |
-        Start behind this position, which this member waits to reach; without it, from now on. A
-        bare revision is taken to be one of this cluster; a position of another one is 410.
+      description: >-
+        Start after this position, waiting for the member to reach it if necessary. By default the watch
+        starts now. A bare revision refers to this cluster. A position from another cluster gets 410.
       schema: {$ref: '#/components/schemas/Position'}
     Snapshot:
       name: snapshot
       in: query
-      description: |
-        First send what is there, each as the event of its last change with `"snapshot":true` and
-        without an `id`, and again where it changes meanwhile; a bookmark with `"snapshot":true`
-        closes it, at whose revision all of that is what is there. Not with `since` or `wait`; who
-        comes back with `Last-Event-ID` resumes, and gets it only behind a `reset`.
+      description: >-
+        First send the current state. Each entry is sent as the event of its last change, with
+        `"snapshot":true` and no `id`, and is sent again if it changes meanwhile. A bookmark with
+        `"snapshot":true` completes the snapshot, which is consistent at the bookmark's revision. Cannot be
+        combined with `since` or `wait`. A client that reconnects with `Last-Event-ID` resumes, and gets a new
+        snapshot only after a `reset`.
       allowEmptyValue: true
       schema: {type: boolean, default: false}
     # The header field is no parameter of its own: generators would give both the same name.
     LastEventId:
       name: last_event_id
       in: query
-      description: |
-        The id last seen; wins over `since`. Of another cluster, it gets a `reset`. An empty one counts as
-        absent. The header field `Last-Event-ID`, which an EventSource sends when it comes back, says the
-        same, and is read in its place. A member that cannot go on from there yet sends `retry: 1000` alone,
-        and ends the stream.
+      description: >-
+        The last event id received. It overrides `since`, and is ignored if empty. An id from another cluster
+        causes a `reset`. The `Last-Event-ID` header, which an EventSource sends when it reconnects, overrides
+        this parameter. A member that cannot resume from the position yet sends only `retry: 1000` and closes
+        the stream.
       allowEmptyValue: true
       schema: {$ref: '#/components/schemas/Position'}
 
   headers:
     Revision:
-      description: |
-        The revision that the answer rests on. A watch with it as `since` shows all that the answer does
-        not; a read with it as `min_revision` sees, at any member, what was written.
+      description: >-
+        The revision that the response reflects. Use it as `since` to watch all later changes, or as
+        `min_revision` to read the write on any member.
       required: true
       schema: {$ref: '#/components/schemas/Revision'}
     Leader:
-      description: The id of the member that leads, as far as this one knows, or `none`.
+      description: The id of the leader as known to this member, or `none`.
       required: true
       schema: {type: string}
     RequestId:
-      description: As given, or one that was made; stands in the log, too.
+      description: The request id that the client sent, or a generated one. It also appears in the log.
       required: true
       schema: {type: string}
     ETag:
-      description: The modify revision in quotes.
+      description: The revision of the last modification, in quotes.
       required: true
       schema: {type: string}
     LastModified:
@@ -2960,7 +2980,7 @@ components:
       required: true
       schema: {type: string}
     Partial:
-      description: The caller's rights do not cover the question, whatever is there.
+      description: The caller's permissions cover only part of the request. This does not indicate whether any entries were omitted.
       schema: {type: string, const: 'true'}
     Link:
       description: rel="next" when there is another page (RFC 8288).
@@ -2968,27 +2988,27 @@ components:
 
   responses:
     Problem:
-      description: Not done, for the reason in `code`.
+      description: The request failed; `code` gives the reason.
       headers:
         Gavel-Revision: {$ref: '#/components/headers/Revision'}
         Gavel-Leader: {$ref: '#/components/headers/Leader'}
         X-Request-Id: {$ref: '#/components/headers/RequestId'}
         Cache-Control: {$ref: '#/components/headers/CacheControl'}
-        Retry-After: {description: Seconds; with 429 and 503., schema: {type: integer}}
-        Allow: {description: With 405., schema: {type: string}}
-        WWW-Authenticate: {description: With 401., schema: {type: string}}
+        Retry-After: {description: Seconds to wait before a retry. Sent with 429 and 503., schema: {type: integer}}
+        Allow: {description: The allowed methods. Sent with 405., schema: {type: string}}
+        WWW-Authenticate: {description: Sent with 401., schema: {type: string}}
         Gavel-Partial: {$ref: '#/components/headers/Partial'}
-        Accept-Encoding: {description: 'With 415, `unsupported-encoding`.', schema: {type: string, const: identity}}
+        Accept-Encoding: {description: Sent with 415 `unsupported-encoding`., schema: {type: string, const: identity}}
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
     LockNotGot:
-      description: |
-        Not got in time (`lock-held`, with `holders` and `position`): the session does not wait any
-        more. Or it could not be got by waiting either: `deadlock`, `mode-mismatch`,
-        `limit-mismatch`, `already-waiting`, `already-held`. Or, of a repeat under an Idempotency-Key,
-        what the first try was given is over: `stale-token`, with the live `token`.
-        Or the cluster's format level is too old for `leave_after`, `session_name` or `lock_delay`: `needs-level`.
+      description: >-
+        The acquire failed. With `lock-held`, which has `holders` and `position`, the wait timed out and the
+        session has left the queue. With `deadlock`, `mode-mismatch`, `limit-mismatch`, `already-waiting` or
+        `already-held`, waiting would not help. With `stale-token`, which has the current `token`, the request
+        was a retry under an Idempotency-Key and the original grant is no longer held. With `needs-level`, the
+        cluster's format level is too old for `leave_after`, `session_name` or `lock_delay`.
       headers:
         Gavel-Revision: {$ref: '#/components/headers/Revision'}
         Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -2999,72 +3019,73 @@ components:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
     AnyProblem:
-      description: |
-        What any request may be answered, whatever it asks for: 400 `malformed-request` or
-        `tls-required`, 403 `certificate-required` or
-        `origin-not-allowed` (a write), 404 `not-found`, 405 `method-not-allowed`, 408
-        `request-timeout`, 413 `body-too-large`, 414 `target-too-long`, 417 `expectation-failed`,
-        421 `host-not-allowed`, 431 `header-too-large`, 501 `unknown-method`, 503 `overloaded` or
-        `shutting-down`, 505 `http-version`.
+      description: >-
+        Errors that any request can get: 400 `malformed-request` or `tls-required`, 403 `certificate-required`
+        or `origin-not-allowed` (writes only), 404 `not-found`, 405 `method-not-allowed`, 408
+        `request-timeout`, 413 `body-too-large`, 414 `target-too-long`, 417 `expectation-failed`, 421
+        `host-not-allowed`, 431 `header-too-large`, 501 `unknown-method`, 503 `overloaded` or `shutting-down`,
+        505 `http-version`.
       headers:
         Gavel-Revision: {$ref: '#/components/headers/Revision'}
         Gavel-Leader: {$ref: '#/components/headers/Leader'}
         X-Request-Id: {$ref: '#/components/headers/RequestId'}
         Cache-Control: {$ref: '#/components/headers/CacheControl'}
-        Retry-After: {description: Seconds; with 429 and 503., schema: {type: integer}}
-        Allow: {description: With 405., schema: {type: string}}
+        Retry-After: {description: Seconds to wait before a retry. Sent with 429 and 503., schema: {type: integer}}
+        Allow: {description: The allowed methods. Sent with 405., schema: {type: string}}
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
 
   schemas:
     Duration:
-      description: A request may give a sum such as 1m30s, or a bare 0. An answer has one number and one unit.
+      description: A number and a unit. Requests may also use a sum such as 1m30s, or a bare 0.
       type: string
       pattern: '^(0|([0-9]+(\.[0-9]{1,3})?(ms|s|m|h))+)$'
       examples: [250ms, 15s, 2m]
     ExpiresIn:
-      description: |
-        What the leader gives the session unless it is kept alive. Left out when no leader has
-        answered within a second, and of stale reads.
+      description: >-
+        The session's remaining TTL according to the leader. Omitted in stale reads, and if no leader responds
+        within a second.
       allOf: [{$ref: '#/components/schemas/Duration'}]
     LeaderStart:
-      description: |
-        The revision with which the present leader gave every session its full TTL anew. Another one
-        than before: the leader changed meanwhile.
+      description: >-
+        The revision at which the current leader reset the TTL of every session. A new value means that the
+        leader has changed.
       allOf: [{$ref: '#/components/schemas/Revision'}]
     Revision: {type: integer, format: int64, minimum: 0, maximum: 9007199254740991}
     Token: {description: The fencing token of a grant., type: integer, format: int64, minimum: 0, maximum: 9007199254740991}
-    Cursor: {description: What only a page before it gives out., type: string}
+    Cursor: {description: An opaque value from the previous page., type: string}
     Position:
-      description: A revision, and in which cluster's history it counts; without that, in this one's.
+      description: A revision, optionally followed by the id of a cluster's history. A bare revision refers to this cluster.
       type: string
       pattern: '^(0|[1-9][0-9]{0,15})(\.[0-9a-f]{8})?$'
       examples: [35.c1a2b3c4]
     SessionId: {type: string, pattern: '^s[1-9][0-9]{0,15}$'}
     Name:
       type: string
-      description: 1 to 400 bytes of UTF-8; segments separated by '/', none of them empty, '.' or '..'; no control characters. A key that Consul's API has made may have such segments.
+      description: >-
+        1 to 400 bytes of UTF-8 without control characters, in segments separated by '/'. No segment may be
+        empty, '.' or '..', except in keys created through Consul's API.
       minLength: 1
       maxLength: 400
     Metadata:
       type: object
       additionalProperties: true
-      description: Anything, at most 4096 bytes of JSON without numbers that a double does not hold (`1e400`).
+      description: Arbitrary JSON of at most 4096 bytes. Numbers outside the range of a double, such as `1e400`, are rejected.
     OpenSession:
       type: object
       additionalProperties: false
       properties:
         name: {type: string, maxLength: 256}
         ttl:
-          description: 1s to 24h; 15s when absent.
+          description: 1s to 24h. The default is 15s.
           allOf: [{$ref: '#/components/schemas/Duration'}]
         lock_delay:
-          description: 0s to 60s; how long nobody gets a lock that this session lost by lapsing.
+          description: 0s to 60s. How long the session's locks cannot be acquired after it expires.
           allOf: [{$ref: '#/components/schemas/Duration'}]
         metadata: {$ref: '#/components/schemas/Metadata'}
         ends_with_locks:
-          description: The session ends once it has let go of, or lost, the last lock that it held or waited for.
+          description: Close the session when it no longer holds or waits for any lock.
           type: boolean
     Session:
       type: object
@@ -3075,53 +3096,59 @@ components:
         ttl: {$ref: '#/components/schemas/Duration'}
         lock_delay: {$ref: '#/components/schemas/Duration'}
         metadata: {$ref: '#/components/schemas/Metadata'}
-        identity: {description: 'Its owner, unless that is anonymous or was removed.', type: string}
+        identity: {description: The session's owner. Omitted if the owner is anonymous or was deleted., type: string}
         ends_with_locks: {type: boolean, const: true}
         consul_id:
-          description: Its id in Consul's API, which has opened it. Its `ttl` is then twice the one given, or `0s` for none.
+          description: >-
+            The session's id in Consul's API, if it was created there. Its `ttl` is then twice the requested
+            TTL, or `0s` if it has none.
           type: string
         asked_to_let_go: {$ref: '#/components/schemas/AskedToLetGo'}
         created_at: {type: string, format: date-time}
         expires_in: {$ref: '#/components/schemas/ExpiresIn'}
         leader_start: {$ref: '#/components/schemas/LeaderStart'}
-        held: {description: 'The locks, in lists the first 16.', type: array, items: {$ref: '#/components/schemas/Name'}}
+        held: {description: The locks that the session holds. A list of sessions shows the first 16., type: array, items: {$ref: '#/components/schemas/Name'}}
         held_count: {type: integer}
-        waiting: {description: 'For which locks, in lists the first 16.', type: array, items: {$ref: '#/components/schemas/Name'}}
+        waiting: {description: The locks that the session waits for. A list of sessions shows the first 16., type: array, items: {$ref: '#/components/schemas/Name'}}
         waiting_count: {type: integer}
-        keys: {description: How many ephemeral or held keys it has., type: integer}
+        keys: {description: The number of ephemeral or held keys., type: integer}
         revision:
-          description: As of which it was read; a list has it once.
+          description: The revision of the read. A list reports it once, at the top level.
           allOf: [{$ref: '#/components/schemas/Revision'}]
     AskedToLetGo:
-      description: |
-        An operator has asked the session to let go, by `ask_first`. It gets 404 for keep-alives and
-        acquires, and keeps its locks until it lets go or lapses.
+      description: >-
+        An administrator used `ask_first` to ask the session to release its locks. The session gets 404 for
+        keep-alives and acquires, and keeps its locks until it releases them or expires.
       type: object
       required: [revision, author, reason]
       properties:
         revision: {$ref: '#/components/schemas/Revision'}
-        author: {description: As the operator said; empty when not given., type: string}
+        author: {description: 'The author that the administrator gave, or empty.', type: string}
         reason: {type: string}
     AcquireLock:
       type: object
       additionalProperties: false
       properties:
         session:
-          description: Needed unless `ttl` is in the query.
+          description: Required unless the query has `ttl`.
           allOf: [{$ref: '#/components/schemas/SessionId'}]
         session_name:
-          description: The name of the session that `ttl` opens; not with `session`. It needs format level 8, else 409 `needs-level`.
+          description: >-
+            The name of the session that `ttl` creates. Cannot be combined with `session`. Requires format
+            level 8; otherwise 409 `needs-level`.
           type: string
           maxLength: 256
         lock_delay:
-          description: 0s to 60s. The lock-delay of the session that `ttl` opens; not with `session`. It needs format level 8, else 409 `needs-level`.
+          description: >-
+            The lock-delay (0s to 60s) of the session that `ttl` creates. Cannot be combined with `session`.
+            Requires format level 8; otherwise 409 `needs-level`.
           allOf: [{$ref: '#/components/schemas/Duration'}]
         mode: {$ref: '#/components/schemas/LockMode'}
         limit: {$ref: '#/components/schemas/LockLimit'}
         metadata: {$ref: '#/components/schemas/Metadata'}
       not: {$ref: '#/components/schemas/ExclusiveWithLimit'}
     ExclusiveWithLimit:
-      description: What cannot be asked for.
+      description: An invalid combination, because an exclusive lock has no limit.
       type: object
       required: [mode, limit]
       properties:
@@ -3133,19 +3160,23 @@ components:
       required: [locks]
       properties:
         session:
-          description: Needed unless there is a `ttl`.
+          description: Required unless `ttl` is given.
           allOf: [{$ref: '#/components/schemas/SessionId'}]
         ttl:
-          description: |
-            1s to 24h, instead of `session`: makes a session with this time to live. It ends with the release
-            of the last of the locks, and at once if they are not got; its time begins with the grant.
+          description: >-
+            Instead of `session`, create a session with this TTL (1s to 24h). The TTL starts at the grant. The
+            session is closed when the last lock is released or the acquire fails.
           allOf: [{$ref: '#/components/schemas/Duration'}]
         session_name:
-          description: The name of the session that `ttl` opens; not with `session`. It needs format level 8, else 409 `needs-level`.
+          description: >-
+            The name of the session that `ttl` creates. Cannot be combined with `session`. Requires format
+            level 8; otherwise 409 `needs-level`.
           type: string
           maxLength: 256
         lock_delay:
-          description: 0s to 60s. The lock-delay of the session that `ttl` opens; not with `session`. It needs format level 8, else 409 `needs-level`.
+          description: >-
+            The lock-delay (0s to 60s) of the session that `ttl` creates. Cannot be combined with `session`.
+            Requires format level 8; otherwise 409 `needs-level`.
           allOf: [{$ref: '#/components/schemas/Duration'}]
         locks:
           type: array
@@ -3162,27 +3193,29 @@ components:
             not: {$ref: '#/components/schemas/ExclusiveWithLimit'}
         metadata: {$ref: '#/components/schemas/Metadata'}
         wait:
-          description: How long to wait for them, at most 10m. 0s or absent never queues.
+          description: How long to wait for the locks, at most 10m. With 0s, the default, the request does not queue.
           allOf: [{$ref: '#/components/schemas/Duration'}]
         leave_after:
-          description: |
-            1s to 10m: the places in the queues are given up when no request for them was open for so long.
-            It needs format level 5, else 409 `needs-level`.
+          description: >-
+            Leave the queues when no request for this wait has been open for this long (1s to 10m). Requires
+            format level 5; otherwise 409 `needs-level`.
           allOf: [{$ref: '#/components/schemas/Duration'}]
       not: {$ref: '#/components/schemas/SessionWithTtl'}
     SessionWithTtl:
-      description: What cannot be asked for.
+      description: An invalid combination, because an exclusive lock has no limit.
       type: object
       required: [session, ttl]
       properties:
         session: {$ref: '#/components/schemas/SessionId'}
         ttl: {$ref: '#/components/schemas/Duration'}
     LockMode:
-      description: As asked for, `exclusive` when absent, or `shared` where there is a limit.
+      description: The requested mode. The default is `exclusive`, or `shared` if a limit is given.
       type: string
       enum: [exclusive, shared]
     LockLimit:
-      description: At most so many share the lock, a semaphore. Belongs to the lock for as long as anybody shares it or waits to. At most 4096 below format level 8.
+      description: >-
+        The maximum number of holders, which makes the lock a semaphore. It applies for as long as the lock
+        has shared holders or waiters. At most 4096 below format level 8.
       type: integer
       minimum: 1
       maximum: 12288
@@ -3195,25 +3228,27 @@ components:
         token: {$ref: '#/components/schemas/Token'}
         mode: {$ref: '#/components/schemas/LockMode'}
         session:
-          description: Whose it is; where several share a token, one of them. Made by the acquire if that named none.
+          description: >-
+            The holder, or one of the holders that share the fencing token. If the request named no session,
+            this is the session that it created.
           allOf: [{$ref: '#/components/schemas/SessionId'}]
         since: {type: string, format: date-time}
         revision:
-          description: As of which a token was found live.
+          description: The revision at which the fencing token was checked.
           allOf: [{$ref: '#/components/schemas/Revision'}]
     HeldTogether:
       type: object
       required: [held, locks, token, session, since]
       properties:
         held: {type: boolean, const: true}
-        locks: {description: As they were asked for., type: array, items: {$ref: '#/components/schemas/Name'}}
+        locks: {description: 'The lock names, as requested.', type: array, items: {$ref: '#/components/schemas/Name'}}
         token: {$ref: '#/components/schemas/Token'}
         session: {$ref: '#/components/schemas/SessionId'}
         since: {type: string, format: date-time}
     LockDelay:
-      description: |
-        Nobody new is granted the lock, for whose holder lapsed. It may last beyond `until` when another
-        leader takes over; an operator ends it by a release by force.
+      description: >-
+        The lock cannot be acquired because a holder's session expired. A change of leader can extend the
+        delay beyond `until`. A forced release cancels it.
       type: object
       required: [remaining, since, until]
       properties:
@@ -3241,14 +3276,14 @@ components:
         name: {$ref: '#/components/schemas/Name'}
         held: {type: boolean}
         revision:
-          description: As of which it was read.
+          description: The revision of the read.
           allOf: [{$ref: '#/components/schemas/Revision'}]
         limit: {$ref: '#/components/schemas/LockLimit'}
-        holders: {description: 'The first 1000, the longest first.', type: array, items: {$ref: '#/components/schemas/Holder'}}
+        holders: {description: 'The first 1000 holders, oldest first.', type: array, items: {$ref: '#/components/schemas/Holder'}}
         holder_count: {type: integer}
         queue_length: {type: integer}
         queue:
-          description: The first 1000.
+          description: The first 1000 waiters.
           type: array
           items:
             type: object
@@ -3256,11 +3291,11 @@ components:
             properties:
               session: {$ref: '#/components/schemas/SessionId'}
               session_name: {type: string}
-              position: {description: 1 is next., type: integer}
+              position: {description: 'The position in the queue, starting at 1.', type: integer}
               mode: {$ref: '#/components/schemas/LockMode'}
               since: {type: string, format: date-time}
               leave_after:
-                description: It loses its place when no request for it was open for so long.
+                description: The waiter leaves the queue when it has had no open request for this long.
                 allOf: [{$ref: '#/components/schemas/Duration'}]
               metadata: {$ref: '#/components/schemas/Metadata'}
         delay: {$ref: '#/components/schemas/LockDelay'}
@@ -3269,12 +3304,12 @@ components:
           required: [session, token, at, reason]
           properties:
             session: {$ref: '#/components/schemas/SessionId'}
-            session_name: {description: 'From format level 4 on, if it had one.', type: string}
+            session_name: {description: 'The session''s name, if it had one. Requires format level 4.', type: string}
             token: {$ref: '#/components/schemas/Token'}
             at: {type: string, format: date-time}
             reason: {type: string, enum: [released, expired, ended, forced]}
-            author: {description: Who forced it., type: string}
-            comment: {description: Why it was forced., type: string}
+            author: {description: The author of a forced release., type: string}
+            comment: {description: The reason for a forced release., type: string}
             identity: {$ref: '#/components/schemas/ByIdentity'}
     WasPut:
       type: object
@@ -3288,28 +3323,28 @@ components:
       required: [key, content_type, create_revision, revision, version, author, reason, modified_at]
       properties:
         key: {$ref: '#/components/schemas/Name'}
-        value: {description: 'JSON as JSON, other UTF-8 as a string, the rest in base64.'}
+        value: {description: 'JSON values are embedded as JSON, other UTF-8 is a string, and binary data is base64.'}
         encoding: {type: string, const: base64}
         content_type: {type: string}
         create_revision: {$ref: '#/components/schemas/Revision'}
         revision: {$ref: '#/components/schemas/Revision'}
         version: {type: integer}
-        author: {description: As the client said; empty when it did not., type: string}
+        author: {description: 'The author that the client gave, or empty.', type: string}
         identity: {$ref: '#/components/schemas/ByIdentity'}
         reason: {type: string}
         modified_at: {type: string, format: date-time}
         consul: {$ref: '#/components/schemas/ConsulMarks'}
-        size: {description: 'Of the value, in bytes; in lists.', type: integer}
-        session: {description: Of an ephemeral key., allOf: [{$ref: '#/components/schemas/SessionId'}]}
+        size: {description: The size of the value in bytes. Present in lists., type: integer}
+        session: {description: The session that owns an ephemeral key., allOf: [{$ref: '#/components/schemas/SessionId'}]}
     ConsulMarks:
-      description: What Consul's API keeps with the key. Absent where that is nothing.
+      description: Attributes that Consul's API stores with the key. Omitted if there are none.
       type: object
       required: [flags, lock_index]
       properties:
-        flags: {description: A number of 64 bits in decimal., type: string}
+        flags: {description: A 64-bit number in decimal., type: string}
         lock_index: {type: integer}
         session:
-          description: That holds the key.
+          description: The session that holds the key.
           allOf: [{$ref: '#/components/schemas/SessionId'}]
     KeyHistory:
       type: object
@@ -3318,7 +3353,7 @@ components:
         key: {$ref: '#/components/schemas/Name'}
         revision: {$ref: '#/components/schemas/Revision'}
         oldest_revision:
-          description: From here on, what the key was is known.
+          description: The oldest revision at which the key's state is known.
           allOf: [{$ref: '#/components/schemas/Revision'}]
         changes: {type: array, items: {$ref: '#/components/schemas/KeyChange'}}
         next_cursor: {$ref: '#/components/schemas/Cursor'}
@@ -3328,13 +3363,13 @@ components:
       properties:
         kind: {type: string, enum: [put, delete]}
         revision: {$ref: '#/components/schemas/Revision'}
-        version: {description: 'Of a deletion, that of the value it ended.', type: integer}
+        version: {description: 'For a deletion, the version of the deleted value.', type: integer}
         time: {type: string, format: date-time}
         author: {type: string}
         identity: {$ref: '#/components/schemas/ByIdentity'}
         reason: {type: string}
         content_type: {type: string}
-        value: {description: 'Of a put; as in lists.'}
+        value: {description: 'The value of a put, encoded as in lists.'}
         encoding: {type: string, const: base64}
     KeyDifference:
       type: object
@@ -3343,28 +3378,28 @@ components:
         key: {$ref: '#/components/schemas/Name'}
         from_revision: {$ref: '#/components/schemas/Revision'}
         to_revision: {$ref: '#/components/schemas/Revision'}
-        same: {description: The same bytes and content type.,  type: boolean}
+        same: {description: Whether the bytes and the content type are identical.,  type: boolean}
         from:
-          description: The key as of `from_revision`; null when it was not there.
+          description: The key at `from_revision`, or null if it did not exist.
           oneOf: [{$ref: '#/components/schemas/Item'}, {type: 'null'}]
         to:
-          description: The key as of `to_revision`; null when it was not there.
+          description: The key at `to_revision`, or null if it did not exist.
           oneOf: [{$ref: '#/components/schemas/Item'}, {type: 'null'}]
         json_patch:
-          description: |
-            What makes `to` of `from` (RFC 6902), where both are JSON and together at most 256 KiB.
-            Numbers that are equal as such do not differ here. Left out when it would be larger than
-            1 MiB, or a value has a member twice or a number that 64 bits do not hold as written.
+          description: >-
+            A JSON Patch (RFC 6902) that turns `from` into `to`, if both are JSON and total at most 256 KiB.
+            Numbers are compared by value. Omitted if it would exceed 1 MiB, or if a value has a duplicate
+            field or a number that 64 bits cannot represent as written.
           type: array
           items: {type: object, additionalProperties: true}
     IfAsAt:
-      description: |
-        Only if the keys are still what they were at this revision, such as that of a dry run; else 412.
-        Ephemeral keys do not count. It needs format level 4.
+      description: >-
+        Roll back only if the keys are unchanged since this revision, such as that of a dry run; otherwise
+        412. Ephemeral keys are ignored. Requires format level 4.
       allOf: [{$ref: '#/components/schemas/Revision'}]
 
     RollBack:
-      description: A `reason` here and in Gavel-Reason is one too many.
+      description: Give the reason either here or in Gavel-Reason, not in both.
       oneOf:
         - type: object
           additionalProperties: false
@@ -3382,20 +3417,20 @@ components:
             to_revision: {$ref: '#/components/schemas/Revision'}
             if_as_at: {$ref: '#/components/schemas/IfAsAt'}
             reason: {$ref: '#/components/schemas/ChangeReason'}
-    ChangeReason: {description: Why; UTF-8 without control characters., type: string, maxLength: 256}
+    ChangeReason: {description: 'The reason for the change, in UTF-8 without control characters.', type: string, maxLength: 256}
     RolledBack:
       type: object
       required: [revision, to_revision, restored, deleted]
       properties:
         dry_run: {type: boolean, const: true}
         revision:
-          description: Of the change; of a dry run, that at which it was looked at.
+          description: The revision of the rollback, or the revision that a dry run examined.
           allOf: [{$ref: '#/components/schemas/Revision'}]
         to_revision: {$ref: '#/components/schemas/Revision'}
-        restored: {description: Keys that had another value since or none., type: integer}
-        deleted: {description: Keys that were created since., type: integer}
+        restored: {description: The number of changed or deleted keys that are restored., type: integer}
+        deleted: {description: The number of keys that are deleted because they were created later., type: integer}
         changes:
-          description: Of a dry run, the first 1,000 of them.
+          description: The first 1,000 changes of a dry run.
           type: array
           items:
             type: object
@@ -3425,7 +3460,7 @@ components:
         - $ref: '#/components/schemas/ValueCondition'
         - $ref: '#/components/schemas/LockCondition'
     KeyCondition:
-      description: All that is named has to be so.
+      description: All given fields must match.
       type: object
       additionalProperties: false
       required: [key]
@@ -3433,25 +3468,26 @@ components:
       properties:
         key: {$ref: '#/components/schemas/Name'}
         exists: {type: boolean}
-        revision: {description: '0: there is no such key.', allOf: [{$ref: '#/components/schemas/Revision'}]}
-        version: {description: '0: there is no such key.', allOf: [{$ref: '#/components/schemas/Revision'}]}
+        revision: {description: 0 means that the key does not exist., allOf: [{$ref: '#/components/schemas/Revision'}]}
+        version: {description: 0 means that the key does not exist., allOf: [{$ref: '#/components/schemas/Revision'}]}
     ValueCondition:
-      description: The key has this value, and all else that is named is so, too.
+      description: The key has this value, and all other given fields match.
       type: object
       additionalProperties: false
       required: [key, value]
       properties:
         key: {$ref: '#/components/schemas/Name'}
         exists: {type: boolean}
-        revision: {description: '0: there is no such key.', allOf: [{$ref: '#/components/schemas/Revision'}]}
-        version: {description: '0: there is no such key.', allOf: [{$ref: '#/components/schemas/Revision'}]}
+        revision: {description: 0 means that the key does not exist., allOf: [{$ref: '#/components/schemas/Revision'}]}
+        version: {description: 0 means that the key does not exist., allOf: [{$ref: '#/components/schemas/Revision'}]}
         value:
-          description: |
-            As in a put. JSON is compared without the blanks between its tokens, all else byte for byte.
+          description: >-
+            Encoded as in a put. JSON is compared ignoring whitespace between tokens; other values are
+            compared byte for byte.
         encoding: {type: string, const: base64}
         content_type: {type: string, maxLength: 256}
     LockCondition:
-      description: The lock is held with this token, by that session if one is named.
+      description: The lock is held with this fencing token, and by this session if one is given.
       type: object
       additionalProperties: false
       required: [lock, token]
@@ -3460,7 +3496,7 @@ components:
         token: {$ref: '#/components/schemas/Token'}
         session: {$ref: '#/components/schemas/SessionId'}
     Operation:
-      description: Each key may be written once in a branch; what a recursive delete deleted may be put anew behind it.
+      description: A branch may write each key once. A put may follow a recursive delete that covers its key.
       oneOf:
         - $ref: '#/components/schemas/PutOperation'
         - $ref: '#/components/schemas/DeleteOperation'
@@ -3477,14 +3513,15 @@ components:
           properties:
             key: {$ref: '#/components/schemas/Name'}
             value:
-              description: |
-                As in lists: JSON as JSON, which is kept as it is written here; a text; or a text of
-                base64 with `encoding`. A text is JSON, too, where `content_type` says JSON.
+              description: >-
+                Encoded as in lists. JSON is stored exactly as written, a string is stored as text, and a
+                string with `encoding` is decoded from base64. A string is stored as JSON if `content_type` is
+                a JSON type.
             encoding: {type: string, const: base64}
             content_type:
-              description: |
-                application/json, text/plain; charset=utf-8 or application/octet-stream when absent,
-                by what the value is.
+              description: >-
+                The default depends on the value, and is `application/json`, `text/plain; charset=utf-8` or
+                `application/octet-stream`.
               type: string
               maxLength: 256
             session: {description: Makes the key ephemeral., allOf: [{$ref: '#/components/schemas/SessionId'}]}
@@ -3499,7 +3536,7 @@ components:
           required: [key]
           properties:
             key: {$ref: '#/components/schemas/Name'}
-            recursive: {description: 'All keys below it, too.', type: boolean, default: false}
+            recursive: {description: Also delete all keys under this key., type: boolean, default: false}
     GetOperation:
       type: object
       additionalProperties: false
@@ -3515,11 +3552,11 @@ components:
       type: object
       required: [succeeded, revision, results]
       properties:
-        succeeded: {description: Whether `then` was done., type: boolean}
+        succeeded: {description: Whether the `then` branch was executed., type: boolean}
         revision: {$ref: '#/components/schemas/Revision'}
-        failed: {description: 'The first condition in `if` that did not hold, counted from 0.', type: integer, minimum: 0}
+        failed: {description: The zero-based index of the first condition in `if` that failed., type: integer, minimum: 0}
         results:
-          description: Of each operation of the branch, in order.
+          description: One result for each operation of the executed branch, in order.
           type: array
           items:
             type: object
@@ -3536,17 +3573,17 @@ components:
                 required: [key, deleted]
                 properties:
                   key: {$ref: '#/components/schemas/Name'}
-                  deleted: {description: How many keys., type: integer}
+                  deleted: {description: The number of deleted keys., type: integer}
               get:
-                description: |
-                  As in lists. Of a repeat under an Idempotency-Key, `revision` without a value when
-                  the value has been replaced since.
+                description: >-
+                  The key, as in lists. A retry under an Idempotency-Key returns `revision` without a value if
+                  the value has since been replaced.
                 type: object
                 required: [key, exists]
                 properties:
                   key: {$ref: '#/components/schemas/Name'}
                   exists: {type: boolean}
-                  value: {description: 'JSON as JSON, other UTF-8 as a string, the rest in base64.'}
+                  value: {description: 'JSON values are embedded as JSON, other UTF-8 is a string, and binary data is base64.'}
                   encoding: {type: string, const: base64}
                   content_type: {type: string}
                   create_revision: {$ref: '#/components/schemas/Revision'}
@@ -3559,7 +3596,7 @@ components:
                   consul: {$ref: '#/components/schemas/ConsulMarks'}
                   session: {$ref: '#/components/schemas/SessionId'}
     RulePrefix:
-      description: What a name can begin with. No segment before a slash is empty, `.` or `..`.
+      description: A prefix of a valid name. No segment before a slash may be empty, `.` or `..`.
       type: string
       minLength: 1
       maxLength: 400
@@ -3568,22 +3605,22 @@ components:
       required: [prefix, revision]
       properties:
         prefix:
-          description: Empty for everything.
+          description: Empty for the whole cluster.
           oneOf:
             - $ref: '#/components/schemas/RulePrefix'
             - {type: string, const: ''}
         revision: {$ref: '#/components/schemas/Revision'}
     Violations:
-      description: At most ten.
+      description: At most ten violations.
       type: array
       items:
         type: object
         required: [pointer, reason]
         properties:
-          pointer: {description: Into the value (RFC 6901)., type: string}
+          pointer: {description: 'The location in the value, as a JSON Pointer (RFC 6901).', type: string}
           reason: {type: string}
     Conflicts:
-      description: The first hundred, about.
+      description: Approximately the first hundred conflicts.
       type: array
       items:
         type: object
@@ -3597,22 +3634,22 @@ components:
       properties:
         prefix: {type: string}
         keys_checked: {type: integer}
-        complete: {description: Every key was looked at., type: boolean}
+        complete: {description: Whether every key was checked., type: boolean}
         conflicts: {$ref: '#/components/schemas/Conflicts'}
     QuotaBounds:
       type: object
-      description: At least one; those that are left out do not bound.
+      description: At least one field is required. Omitted fields set no limit.
       minProperties: 1
       properties:
-        bytes: {description: Of keys and values together., type: integer, minimum: 0, maximum: 4294967296}
+        bytes: {description: The total size of keys and values., type: integer, minimum: 0, maximum: 4294967296}
         keys: {type: integer, minimum: 0, maximum: 4000000}
-        sessions: {description: Only of everything., type: integer, minimum: 0, maximum: 200000}
+        sessions: {description: Allowed only in the cluster-wide quota., type: integer, minimum: 0, maximum: 200000}
     QuotaBoundsOfPrefix:
       type: object
-      description: At least one; those that are left out do not bound.
+      description: At least one field is required. Omitted fields set no limit.
       minProperties: 1
       properties:
-        bytes: {description: Of keys and values together., type: integer, minimum: 0, maximum: 4294967296}
+        bytes: {description: The total size of keys and values., type: integer, minimum: 0, maximum: 4294967296}
         keys: {type: integer, minimum: 0, maximum: 4000000}
     QuotaUse:
       type: object
@@ -3625,7 +3662,7 @@ components:
       required: [prefix]
       properties:
         prefix:
-          description: Empty for everything.
+          description: Empty for the whole cluster.
           oneOf:
             - $ref: '#/components/schemas/RulePrefix'
             - {type: string, const: ''}
@@ -3633,7 +3670,7 @@ components:
         keys: {$ref: '#/components/schemas/QuotaUse'}
         sessions: {$ref: '#/components/schemas/QuotaUse'}
     Event:
-      description: A change. More kinds may come; whoever does not know one passes over it.
+      description: A change. Clients must ignore unknown types, because more may be added.
       oneOf:
         - $ref: '#/components/schemas/PutEvent'
         - $ref: '#/components/schemas/DeleteEvent'
@@ -3647,7 +3684,7 @@ components:
           lock: '#/components/schemas/LockEvent'
           member: '#/components/schemas/MemberEvent'
     StreamEvent:
-      description: What a stream tells, as the JSON in `data`. In `/v1/watch`, `event` is the field of that name instead.
+      description: The JSON in the `data` of a stream event. In `/v1/watch`, `event` is sent as the SSE event name instead.
       oneOf:
         - $ref: '#/components/schemas/PutEvent'
         - $ref: '#/components/schemas/DeleteEvent'
@@ -3667,23 +3704,23 @@ components:
           reset: '#/components/schemas/ResetEvent'
           access: '#/components/schemas/AccessEvent'
     PutEvent:
-      description: A key was put.
+      description: A key was created or updated.
       type: object
       required: [event, revision, key, value, content_type, version]
       properties:
         event: {type: string, const: put}
         revision: {$ref: '#/components/schemas/Revision'}
         time: {$ref: '#/components/schemas/EventTime'}
-        author: {description: 'As the client said, if it did.', type: string}
+        author: {description: 'The author, if the client gave one.', type: string}
         reason: {type: string}
         identity: {$ref: '#/components/schemas/ByIdentity'}
         snapshot: {$ref: '#/components/schemas/OfSnapshot'}
         key: {$ref: '#/components/schemas/Name'}
-        value: {description: 'JSON as JSON, other UTF-8 as a string, all else in base64.'}
+        value: {description: 'JSON values are embedded as JSON, other UTF-8 is a string, and binary data is base64.'}
         encoding: {type: string, const: base64}
         content_type: {type: string}
         version: {type: integer, minimum: 1}
-        session: {description: Whose end deletes it., allOf: [{$ref: '#/components/schemas/SessionId'}]}
+        session: {description: The session that owns an ephemeral key., allOf: [{$ref: '#/components/schemas/SessionId'}]}
     DeleteEvent:
       description: A key was deleted.
       type: object
@@ -3692,13 +3729,13 @@ components:
         event: {type: string, const: delete}
         revision: {$ref: '#/components/schemas/Revision'}
         time: {$ref: '#/components/schemas/EventTime'}
-        author: {description: 'As the client said, if it did; from format level 4 on.', type: string}
+        author: {description: 'The author, if the client gave one. Requires format level 4.', type: string}
         reason: {type: string}
         identity: {$ref: '#/components/schemas/ByIdentity'}
-        snapshot: {description: 'It went while what is there was told.', allOf: [{$ref: '#/components/schemas/OfSnapshot'}]}
+        snapshot: {description: The key was deleted while the snapshot was being sent., allOf: [{$ref: '#/components/schemas/OfSnapshot'}]}
         key: {$ref: '#/components/schemas/Name'}
     LockEvent:
-      description: A lock has a holder more or less, or its delay is over.
+      description: A lock gained or lost a holder, or its lock-delay was cancelled.
       type: object
       required: [event, revision, lock, change, session, token, mode]
       properties:
@@ -3708,47 +3745,49 @@ components:
         snapshot: {$ref: '#/components/schemas/OfSnapshot'}
         lock: {$ref: '#/components/schemas/Name'}
         change:
-          description: '`broken` and `delay_ended` are an operator''s; of the latter `session` and `token` are those of the last release.'
+          description: >-
+            `broken` and `delay_ended` result from a forced release. For `delay_ended`, `session` and `token`
+            are those of the last release.
           type: string
           enum: [acquired, released, expired, broken, delay_ended]
         session: {$ref: '#/components/schemas/SessionId'}
         token: {$ref: '#/components/schemas/Token'}
         mode: {$ref: '#/components/schemas/LockMode'}
-        author: {description: 'Who broke the lock, as he said, or ended its delay.', type: string}
-        comment: {description: Why., type: string}
+        author: {description: The unverified author of a forced release., type: string}
+        comment: {description: The reason for a forced release., type: string}
         identity: {$ref: '#/components/schemas/ByIdentity'}
       dependentRequired:
         author: [comment]
         comment: [author]
     MemberEvent:
-      description: The set of members will be another one.
+      description: A membership change was committed.
       type: object
       required: [event, revision, member_id, name, change, role, peer_address, epoch, from_slot]
       properties:
         event: {type: string, const: member}
         revision: {$ref: '#/components/schemas/Revision'}
         time: {$ref: '#/components/schemas/EventTime'}
-        author: {description: 'As the client said, if it did; from format level 4 on.', type: string}
+        author: {description: 'The author, if the client gave one. Requires format level 4.', type: string}
         reason: {type: string}
         identity: {$ref: '#/components/schemas/ByIdentity'}
         snapshot: {$ref: '#/components/schemas/OfSnapshot'}
         member_id: {$ref: '#/components/schemas/MemberId'}
         name: {type: string}
         change: {type: string, enum: [added, removed, promoted, demoted, moved]}
-        role: {description: 'From then on; of one that was removed, until then.', type: string, enum: [voter, learner]}
+        role: {description: 'The new role, or the last role of a removed member.', type: string, enum: [voter, learner]}
         peer_address: {type: string}
         epoch: {type: integer}
-        from_slot: {description: Where the set begins to govern., allOf: [{$ref: '#/components/schemas/Revision'}]}
+        from_slot: {description: The slot at which the change takes effect., allOf: [{$ref: '#/components/schemas/Revision'}]}
     BookmarkEvent:
-      description: Everything up to this revision has been told.
+      description: All events up to this revision have been sent.
       type: object
       required: [event, revision]
       properties:
         event: {type: string, const: bookmark}
         revision: {$ref: '#/components/schemas/Revision'}
-        snapshot: {description: It closes what is there., allOf: [{$ref: '#/components/schemas/OfSnapshot'}]}
+        snapshot: {description: This bookmark completes the snapshot., allOf: [{$ref: '#/components/schemas/OfSnapshot'}]}
     ResetEvent:
-      description: What was told before does not go on; begin anew from here.
+      description: The stream cannot resume from the requested position. Read the current state again and continue from here.
       type: object
       required: [event, revision, oldest_revision, reason]
       properties:
@@ -3757,37 +3796,37 @@ components:
         oldest_revision: {$ref: '#/components/schemas/Revision'}
         reason: {type: string, enum: [compacted, other-cluster]}
     AccessEvent:
-      description: The stream ends, for its caller may now see something else.
+      description: The stream closes because the caller's permissions changed.
       type: object
       required: [event, reason, detail]
       properties:
         event: {type: string, const: access}
         reason: {type: string, enum: [unauthenticated, rights-changed]}
         detail: {type: string}
-    OfSnapshot: {description: 'Of what is there, told first.', type: boolean, const: true}
+    OfSnapshot: {description: The event is part of the initial snapshot., type: boolean, const: true}
     EventTime:
-      description: When it happened. Of a snapshot's events only those of keys have it.
+      description: The time of the change. In a snapshot, only key events have it.
       type: string
       format: date-time
 
     PutWithoutValue:
-      description: A key was put.
+      description: A key was created or updated.
       type: object
       required: [event, revision, key, content_type, version]
       properties:
         event: {type: string, const: put}
         revision: {$ref: '#/components/schemas/Revision'}
         time: {$ref: '#/components/schemas/EventTime'}
-        author: {description: 'As the client said, if it did.', type: string}
+        author: {description: 'The author, if the client gave one.', type: string}
         reason: {type: string}
         identity: {$ref: '#/components/schemas/ByIdentity'}
         key: {$ref: '#/components/schemas/Name'}
         content_type: {type: string}
         version: {type: integer, minimum: 1}
-        session: {description: Whose end deletes it., allOf: [{$ref: '#/components/schemas/SessionId'}]}
+        session: {description: The session that owns an ephemeral key., allOf: [{$ref: '#/components/schemas/SessionId'}]}
 
     LatestChange:
-      description: More kinds may come; whoever does not know one passes over it.
+      description: A recent change. Clients must ignore unknown types, because more may be added.
       oneOf:
         - $ref: '#/components/schemas/PutWithoutValue'
         - $ref: '#/components/schemas/DeleteEvent'
@@ -3802,7 +3841,7 @@ components:
           member: '#/components/schemas/MemberEvent'
 
     PulseEvent:
-      description: What a pulse tells. `event` is the field of that name, all else the JSON in `data`.
+      description: An event of the notification stream. `event` is the SSE event name, and the other fields are the JSON in `data`.
       oneOf:
         - $ref: '#/components/schemas/BeatEvent'
         - $ref: '#/components/schemas/ChangedEvent'
@@ -3819,19 +3858,19 @@ components:
           access: '#/components/schemas/AccessEvent'
 
     BeatEvent:
-      description: The member lives; each second.
+      description: A heartbeat from the member, sent every second.
       type: object
       required: [event, time, cluster_id, leader_id, ready]
       properties:
         event: {type: string, const: beat}
-        time: {description: By the clock that dates the changes., type: string, format: date-time}
+        time: {description: The time on the clock that timestamps changes., type: string, format: date-time}
         cluster_id: {type: string}
         cluster_name: {description: 'From `--cluster-name`.', type: string}
-        leader_id: {description: '0: none is known.', type: integer}
+        leader_id: {description: 'The leader, or 0 if none is known.', type: integer}
         ready: {type: boolean}
 
     ChangedEvent:
-      description: Something that was asked for may have changed, up to this revision; read it again.
+      description: Something that is watched may have changed up to this revision. Read it again.
       type: object
       required: [event, revision]
       properties:
@@ -3839,22 +3878,22 @@ components:
         revision: {$ref: '#/components/schemas/Revision'}
 
     HealthEvent:
-      description: The document of `GET /v1/health`, when it differs.
+      description: The response of `GET /v1/health`, sent whenever it changes.
       type: object
       required: [event, member_id, leader_id, newest_epoch, voters, alive, quorum, members, findings]
       properties:
         event: {type: string, const: health}
-        member_id: {description: Of the member that tells it., type: integer}
-        leader_id: {description: '0: none is known.', type: integer}
-        newest_epoch: {description: Pending ones included., type: integer}
+        member_id: {description: The responding member., type: integer}
+        leader_id: {description: 'The leader, or 0 if none is known.', type: integer}
+        newest_epoch: {description: 'The newest epoch, including pending ones.', type: integer}
         voters: {type: integer}
-        alive: {description: 'Voters that are heard, can write and have caught up.', type: integer}
+        alive: {description: 'The number of voters that are reachable, can write and have caught up.', type: integer}
         quorum: {type: integer}
         members: {type: array, items: {$ref: '#/components/schemas/HealthOfMember'}}
-        findings: {description: The worst first., type: array, items: {$ref: '#/components/schemas/Finding'}}
+        findings: {description: 'The findings, most severe first.', type: array, items: {$ref: '#/components/schemas/Finding'}}
 
     LeasesEvent:
-      description: The time that the sessions have left; each second. Those that have ended are missing.
+      description: The remaining TTLs of the sessions, sent every second. Sessions that no longer exist are omitted.
       type: object
       required: [event, sessions]
       properties:
@@ -3873,14 +3912,14 @@ components:
       type: object
       required: [member_id, leader_id, newest_epoch, voters, alive, quorum, members, findings]
       properties:
-        member_id: {description: Of the member that tells it., type: integer}
-        leader_id: {description: '0: none is known.', type: integer}
-        newest_epoch: {description: Pending ones included., type: integer}
+        member_id: {description: The responding member., type: integer}
+        leader_id: {description: 'The leader, or 0 if none is known.', type: integer}
+        newest_epoch: {description: 'The newest epoch, including pending ones.', type: integer}
         voters: {type: integer}
-        alive: {description: 'Voters that are heard, can write and have caught up.', type: integer}
+        alive: {description: 'The number of voters that are reachable, can write and have caught up.', type: integer}
         quorum: {type: integer}
         members: {type: array, items: {$ref: '#/components/schemas/HealthOfMember'}}
-        findings: {description: The worst first., type: array, items: {$ref: '#/components/schemas/Finding'}}
+        findings: {description: 'The findings, most severe first.', type: array, items: {$ref: '#/components/schemas/Finding'}}
 
     HealthOfMember:
       type: object
@@ -3890,9 +3929,9 @@ components:
         name: {type: string}
         role: {type: string, enum: [voter, learner]}
         wants_vote: {type: boolean}
-        heard: {description: Within the last 2.4 seconds., type: boolean}
-        last_heard: {description: 'Of one that is not heard, and was in this run.', type: string, format: date-time}
-        lag: {description: Slots behind this member., type: integer}
+        heard: {description: Whether the member was in contact within the last 2.4 seconds., type: boolean}
+        last_heard: {description: 'The last contact with an unreachable member, if there was any since this member started.', type: string, format: date-time}
+        lag: {description: The number of slots by which it lags this member., type: integer}
         peer_address: {type: string}
         client_address: {type: string}
         version: {type: string}
@@ -3902,10 +3941,11 @@ components:
       required: [level, code, who, what, advice]
       properties:
         level: {type: string, enum: [problem, warning, note]}
-        code: {description: 'As `gavel doctor` has them. More may come.', type: string}
-        who: {description: 'Names of members, with commas; empty for the cluster.', type: string}
+        code: {description: The code that `gavel doctor` reports. More codes may be added., type: string}
+        who: {description: 'Comma-separated member names, or empty for the whole cluster.', type: string}
         what: {type: string}
         advice: {type: string}
+        alarm: {description: 'The code of the alarm that caused this finding, if any.', type: string}
 
     Member:
       type: object
@@ -3913,21 +3953,23 @@ components:
       properties:
         member_id: {type: integer}
         name: {type: string}
-        role: {description: 'Now. Of one that comes with a pending epoch, what it will be.', type: string, enum: [voter, learner]}
-        wants_vote: {description: A learner that the cluster gives a vote once it has caught up., type: boolean}
-        peer_address: {description: 'Where it is now, as far as this member knows.', type: string}
+        role: {description: 'The current role. For a member of a pending epoch, its future role.', type: string, enum: [voter, learner]}
+        wants_vote: {description: Whether this learner will be promoted automatically when it has caught up., type: boolean}
+        peer_address: {description: 'The current peer address, as known to this member.', type: string}
         recorded_address: {description: The peer address in the replicated state., type: string}
         client_address: {type: [string, 'null']}
         applied: {type: [integer, 'null']}
-        lag: {description: 'Slots behind this member, when it last reported.', type: [integer, 'null']}
+        lag: {description: The number of slots by which it lagged this member at its last report., type: [integer, 'null']}
         last_contact: {type: [string, 'null']}
         version: {type: [string, 'null']}
-        newest_level: {description: The newest format level that its program knows., type: [integer, 'null']}
-        compared: {description: 'The latest slot at which it was found to have this member''s state; 0: none since this member''s start.', type: integer, format: int64}
-        connected: {description: 'This member''s connection to it is open, or it is this member.', type: boolean}
-        ready: {description: 'What another member has lately told of itself; absent if it has not.', type: boolean}
+        newest_level: {description: The newest format level that its version supports., type: [integer, 'null']}
+        compared: {description: 'The latest slot at which its state was verified to match this member''s, or 0 if none since this member started.', type: integer, format: int64}
+        connected: {description: Whether this member has an open connection to it. Always true for this member itself., type: boolean}
+        ready: {description: The readiness that another member recently reported. Omitted if it has not reported., type: boolean}
         unheard_by:
-          description: The members that do not hear it, though this member has just heard it; absent if there are none. A start may show here for a moment.
+          description: >-
+            The members that cannot reach it although this member can. Omitted if there are none. It may
+            appear briefly while a member starts.
           type: array
           items: {type: integer}
     MemberId: {type: integer, minimum: 1, maximum: 65535}
@@ -3937,15 +3979,15 @@ components:
       required: [name, peer_address]
       properties:
         name: {type: string, pattern: '^[a-z0-9-]{1,63}$'}
-        peer_address: {description: 'HOST:PORT, where the other members reach it.', type: string, maxLength: 256}
-        client_address: {description: Checked; the member itself tells how clients reach it., type: string}
+        peer_address: {description: 'The HOST:PORT at which the other members reach this member.', type: string, maxLength: 256}
+        client_address: {description: Only validated. The member advertises its own client address., type: string}
         role:
-          description: A `voter`, too, is a learner first, and gets its vote once it has caught up.
+          description: A `voter` starts as a learner and is promoted when it has caught up.
           type: string
           enum: [learner, voter]
           default: learner
         incarnation:
-          description: Of the data directory, sent by a member that joins; a repeat finds the member that is there.
+          description: The id of the joining member's data directory. A retry with the same id returns the existing member.
           type: string
           pattern: '^[0-9a-f]{16}$'
     NamedMember:
@@ -3955,7 +3997,7 @@ components:
         member_id: {$ref: '#/components/schemas/MemberId'}
         name: {type: string}
         peer_address: {type: string}
-        recorded_address: {description: The peer address in the replicated state if that is another one., type: string}
+        recorded_address: {description: 'The peer address in the replicated state, if it differs.', type: string}
         role: {type: string, enum: [voter, learner]}
         wants_vote: {type: boolean}
     MemberAdded:
@@ -3967,18 +4009,18 @@ components:
         role: {type: string, enum: [voter, learner]}
         wants_vote: {type: boolean}
         epoch: {type: integer}
-        from_slot: {description: Where the epoch begins., allOf: [{$ref: '#/components/schemas/Revision'}]}
+        from_slot: {description: The first slot of the epoch., allOf: [{$ref: '#/components/schemas/Revision'}]}
         cluster_id: {type: string}
         alpha: {type: integer}
         format_level: {type: integer}
-        access_control: {description: The cluster has it., type: boolean, const: true}
-        initial_cluster: {description: 'As the cluster was made: name=host:port,…', type: string}
+        access_control: {description: Whether access control is enabled., type: boolean, const: true}
+        initial_cluster: {description: 'The initial members, as name=host:port,…', type: string}
         directories:
-          description: For a member that joins, the data directories by which the cluster knows the others.
+          description: For a joining member, the ids of the other members' data directories.
           type: array
           items: {$ref: '#/components/schemas/MemberDirectory'}
         members:
-          description: Of the newest epoch.
+          description: The members of the newest epoch.
           type: array
           items: {$ref: '#/components/schemas/NamedMember'}
     MemberDirectory:
@@ -3998,20 +4040,20 @@ components:
       required: [epoch, from_slot, governs, members]
       properties:
         epoch: {type: integer}
-        from_slot: {description: Where the epoch begins., allOf: [{$ref: '#/components/schemas/Revision'}]}
+        from_slot: {description: The first slot of the epoch., allOf: [{$ref: '#/components/schemas/Revision'}]}
         governs:
-          description: Whether the new voters can go on alone, so that removed members may be stopped.
+          description: Whether the new voters can operate on their own, so that removed members may be stopped.
           type: boolean
         still_needed:
-          description: Until it governs, the removed members that must keep running.
+          description: While `governs` is false, the removed members that must keep running.
           type: array
           items: {$ref: '#/components/schemas/MemberMention'}
         behind:
-          description: Until it governs, the voters that lack a part of what the old set decided.
+          description: While `governs` is false, the voters that lack entries committed by the old member set.
           type: array
           items: {$ref: '#/components/schemas/MemberMention'}
         members:
-          description: Of the newest epoch.
+          description: The members of the newest epoch.
           type: array
           items: {$ref: '#/components/schemas/NamedMember'}
     Voters:
@@ -4020,8 +4062,8 @@ components:
       properties:
         voters: {type: array, items: {type: integer}}
         quorum: {type: integer}
-        faults_tolerated: {description: Voters that may be lost., type: integer}
-        live: {description: Voters that are reachable and caught up and in touch with one of them that could lead., type: integer}
+        faults_tolerated: {description: The number of voters that can fail without loss of quorum., type: integer}
+        live: {description: 'The number of voters that are reachable, caught up and connected to one of them that could be the leader.', type: integer}
     MemberPlan:
       type: object
       required: [verdict, based_on, epoch, from_slot, before, after, members, reasons]
@@ -4029,22 +4071,22 @@ components:
         verdict: {type: string, enum: [safe, unsafe, impossible]}
         based_on: {description: The newest epoch., type: integer}
         epoch: {type: integer}
-        from_slot: {description: 'Where the epoch begins, at the earliest.', allOf: [{$ref: '#/components/schemas/Revision'}]}
+        from_slot: {description: The earliest slot at which the epoch can start., allOf: [{$ref: '#/components/schemas/Revision'}]}
         before: {$ref: '#/components/schemas/Voters'}
         after: {$ref: '#/components/schemas/Voters'}
         members:
-          description: Of the set after the change.
+          description: The members after the change.
           type: array
           items:
             type: object
             required: [member_id, name, role, wants_vote, reachable, caught_up, lag, last_contact]
             properties:
-              member_id: {description: 'null: it is given one when it is added.', type: [integer, 'null']}
+              member_id: {description: 'Null for a new member, which gets its id when it is added.', type: [integer, 'null']}
               name: {type: string}
               role: {type: string, enum: [voter, learner]}
               wants_vote: {type: boolean}
-              reachable: {description: Connected and heard from within 5 seconds. It has not lately missed the leader., type: boolean}
-              caught_up: {description: At most 4096 slots behind this member., type: boolean}
+              reachable: {description: 'Whether it is connected, was in contact within 5 seconds, and has not recently lost contact with the leader.', type: boolean}
+              caught_up: {description: Whether it lags this member by at most 4096 slots., type: boolean}
               lag: {type: [integer, 'null']}
               last_contact: {type: [string, 'null']}
         reasons:
@@ -4074,43 +4116,43 @@ components:
         cluster_name: {description: 'From `--cluster-name`.', type: string}
         cluster_id: {type: string}
         version: {type: string}
-        format_level: {description: Of the state., type: integer}
-        marked_level: {description: The data directory refuses programs that do not know this level., type: integer}
-        newest_level: {description: The newest format level that the program knows., type: integer}
-        compared: {description: 'Up to this slot a majority of the voters was found to have this member''s state; 0: not yet since its start.', type: integer, format: int64}
-        time: {description: 'By the clock of this member.', type: string, format: date-time}
+        format_level: {description: The format level of the state., type: integer}
+        marked_level: {description: The format level that a version must support to open the data directory., type: integer}
+        newest_level: {description: The newest format level that this version supports., type: integer}
+        compared: {description: 'The latest slot at which a majority of the voters was verified to have this member''s state, or 0 if none since it started.', type: integer, format: int64}
+        time: {description: The time on this member's clock., type: string, format: date-time}
         boot: {type: integer}
         ready: {type: boolean}
-        founding: {description: 'Only there, and true, while the member waits for the other initial members.', type: boolean}
+        founding: {description: 'Present, and true, only while the member waits for the other initial members.', type: boolean}
         sessions: {type: integer}
         waiting: {type: integer}
         idempotency_keys: {description: The number of plain idempotency keys that are kept., type: integer}
         idempotency_clients: {description: The number of client ids of sequenced idempotency keys that are kept., type: integer}
         keys: {type: integer}
         key_bytes: {type: integer}
-        watches: {description: Event streams of this member., type: integer}
+        watches: {description: The number of event streams open on this member., type: integer}
         log_bytes: {type: integer}
         log_bytes_max: {type: integer}
         state_bytes: {type: integer}
         state_bytes_max: {type: integer}
-        commits: {description: 'Durable transactions of the log since it started, as in `/metrics`.', type: integer}
-        proposals: {description: Commands proposed here since it started., type: integer}
-        reads: {description: Reads asked for here since it started., type: integer}
+        commits: {description: 'The number of durable log transactions since the member started, as in `/metrics`.', type: integer}
+        proposals: {description: The number of commands proposed on this member since it started., type: integer}
+        reads: {description: The number of reads requested on this member since it started., type: integer}
         history_floor: {$ref: '#/components/schemas/Revision'}
-        versions: {description: 'Old values of keys, and deletions, that are kept.', type: integer}
+        versions: {description: The number of old values and deletions in the key history., type: integer}
         version_bytes: {type: integer}
-        versions_floor: {description: Lists as of a revision below it are not known any more., allOf: [{$ref: '#/components/schemas/Revision'}]}
+        versions_floor: {description: The oldest revision at which keys can be listed., allOf: [{$ref: '#/components/schemas/Revision'}]}
         elections: {type: integer}
         tls:
-          description: Only of a member that speaks TLS on one of its ports.
+          description: Present only if the member uses TLS on at least one port.
           type: object
           required: [watched, clients, peers, certificates]
           properties:
-            watched: {description: 'How far back it knows of clients: since its start, ten minutes at most.', type: string, examples: [600s]}
+            watched: {description: 'The period that the client information covers: the time since the member started, up to ten minutes.', type: string, examples: [600s]}
             clients: {$ref: '#/components/schemas/PortTls'}
             peers: {$ref: '#/components/schemas/PortTls'}
             certificates:
-              description: For each file of certificates, the one that ends first.
+              description: The certificate that expires first in each certificate file.
               type: array
               items:
                 type: object
@@ -4121,22 +4163,45 @@ components:
                   subject: {type: string}
                   ends: {type: string, format: date-time}
         access:
-          description: Only where access control is on. The counts are since this member's start.
+          description: Present only if access control is enabled. The counts are since this member started.
           type: object
           required: [narrowed, refusals, anonymous_requests, anonymous_addresses]
           properties:
-            narrowed: {description: Anonymous has lost a right., type: boolean}
+            narrowed: {description: Whether anonymous access is restricted., type: boolean}
             refusals: {type: integer}
             anonymous_requests: {type: integer}
-            anonymous_addresses: {description: 'Of the last ten minutes, at most 256.', type: array, items: {type: string}}
-        alarms: {type: array, items: {type: string}}
+            anonymous_addresses: {description: Up to 256 addresses of anonymous clients in the last ten minutes., type: array, items: {type: string}}
+        active_alarms:
+          description: The alarms that are active on this member.
+          type: array
+          items: {$ref: '#/components/schemas/Alarm'}
+        alarms:
+          description: The same alarms in the wording of 0.1.0 and 0.2.0, kept for older programs. Use `active_alarms` instead.
+          type: array
+          items: {type: string}
+    Alarm:
+      description: A lasting condition that needs an operator's attention.
+      type: object
+      required: [code, severity, values, message]
+      properties:
+        code: {description: The stable code of the alarm. More codes may be added., type: string}
+        severity: {type: string, enum: [info, warning, critical]}
+        member_id: {description: The member that the alarm is about. Omitted if it is about the whole cluster., type: integer}
+        values:
+          description: The values that appear in the message, by name.
+          type: object
+          additionalProperties:
+            oneOf:
+              - {type: string}
+              - {type: integer, format: int64}
+        message: {description: A description for people. Its wording may change in any release., type: string}
     PortTls:
       type: object
       required: [mode, needs_certificate, plain, authorities]
       properties:
         mode: {type: string, enum: ['off', prefer, require]}
-        needs_certificate: {description: Of whoever speaks TLS there., type: boolean}
-        plain: {description: 'With `prefer`: the members that speak plain now, or the addresses of up to 16 clients that did within ten minutes.', type: array, items: {type: string}}
+        needs_certificate: {description: Whether TLS connections to this port must present a certificate., type: boolean}
+        plain: {description: 'With `prefer`, the members that currently use plaintext, or the addresses of up to 16 clients that used it in the last ten minutes.', type: array, items: {type: string}}
         authorities:
           description: The first 16 CAs that the port trusts.
           type: array
@@ -4147,13 +4212,12 @@ components:
               subject: {type: string}
               sha256: {type: string}
               begins: {type: string, format: date-time}
-              used_by: {description: 'This member, if its certificate comes from that CA; and up to 16 clients that showed one within ten minutes.', type: array, items: {type: string}}
+              used_by: {description: 'This member, if that CA issued its certificate, and up to 16 clients that presented a certificate from that CA in the last ten minutes.', type: array, items: {type: string}}
     AccessName: {type: string, pattern: '^[a-z0-9][a-z0-9._-]{0,62}$'}
-    ByIdentity: {description: 'That made the change, as it has proved. Absent for anonymous and the cluster.', type: string}
+    ByIdentity: {description: The authenticated identity that made the change. Omitted for anonymous clients and for the cluster itself., type: string}
     Verb: {type: string, enum: [read, write, acquire, break, quota, schema, history, backup]}
     Rule:
-      description: |
-        `app/` covers all names below it, `app` that one name, and the empty name everything.
+      description: '`app/` covers all names under it, `app` covers only that name, and the empty name covers everything.'
       oneOf:
         - $ref: '#/components/schemas/RuleOfConfig'
         - $ref: '#/components/schemas/RuleOfLocks'
@@ -4163,14 +4227,14 @@ components:
       additionalProperties: false
       required: [config, allow]
       properties:
-        config: {description: 'Its verbs are read, write, history, quota and schema, and for the empty name backup.', type: string, maxLength: 400}
+        config: {description: 'A key or prefix. The verbs are read, write, history, quota and schema, and backup for the empty name.', type: string, maxLength: 400}
         allow: {type: array, minItems: 1, maxItems: 16, items: {$ref: '#/components/schemas/Verb'}}
     RuleOfLocks:
       type: object
       additionalProperties: false
       required: [locks, allow]
       properties:
-        locks: {description: 'Its verbs are read, acquire and break.', type: string, maxLength: 400}
+        locks: {description: 'A lock name or prefix. The verbs are read, acquire and break.', type: string, maxLength: 400}
         allow: {type: array, minItems: 1, maxItems: 16, items: {$ref: '#/components/schemas/Verb'}}
     RuleOfMembers:
       type: object
@@ -4182,10 +4246,10 @@ components:
       type: object
       additionalProperties: false
       properties:
-        name: {description: The one in the path., type: string}
-        operator: {description: It allows everything., type: boolean}
+        name: {description: Must match the name in the path., type: string}
+        operator: {description: 'Grants administrator rights, which allow everything.', type: boolean}
         rules: {type: array, maxItems: 64, items: {$ref: '#/components/schemas/Rule'}}
-        revision: {description: Is ignored; If-Match takes it.}
+        revision: {description: Ignored. Use If-Match for a conditional update.}
     Policy:
       type: object
       required: [name, operator, rules, revision]
@@ -4202,24 +4266,24 @@ components:
         policies: {type: array, items: {$ref: '#/components/schemas/Policy'}}
         next_cursor: {$ref: '#/components/schemas/Cursor'}
     IdentityLimits:
-      description: What is absent has no bound of its own.
+      description: Omitted fields set no limit for the identity.
       type: object
       additionalProperties: false
       properties:
-        rate: {description: Requests a second at each member., type: integer, minimum: 1, maximum: 1000000000}
+        rate: {description: 'The rate limit, in requests per second on each member.', type: integer, minimum: 1, maximum: 1000000000}
         sessions: {type: integer, minimum: 1, maximum: 1000000000}
         idempotency_keys: {type: integer, minimum: 1, maximum: 1000000000}
-        waits: {description: Places in the queues of locks., type: integer, minimum: 1, maximum: 1000000000}
-        streams: {description: Watches and long polls at each member., type: integer, minimum: 1, maximum: 1000000000}
+        waits: {description: The maximum number of entries in lock queues., type: integer, minimum: 1, maximum: 1000000000}
+        streams: {description: The maximum number of watches and long polls on each member., type: integer, minimum: 1, maximum: 1000000000}
     IdentityToSet:
       type: object
       additionalProperties: false
       properties:
-        name: {description: The one in the path., type: string}
+        name: {description: Must match the name in the path., type: string}
         policies: {type: array, maxItems: 16, items: {$ref: '#/components/schemas/AccessName'}}
         certificates: {type: array, maxItems: 16, items: {type: string, maxLength: 256, pattern: '^(uri|dns|cn):.+$'}}
         limits: {$ref: '#/components/schemas/IdentityLimits'}
-        revision: {description: Is ignored; If-Match takes it.}
+        revision: {description: Ignored. Use If-Match for a conditional update.}
     Identity:
       type: object
       required: [name, policies, certificates, limits, revision]
@@ -4244,7 +4308,7 @@ components:
       properties:
         identity: {$ref: '#/components/schemas/AccessName'}
         ttl:
-          description: From 1s to ten years; it never expires when absent.
+          description: 1s to ten years. By default the access token never expires.
           allOf: [{$ref: '#/components/schemas/Duration'}]
         note: {type: string, maxLength: 256}
     Invitation:
@@ -4252,13 +4316,13 @@ components:
       additionalProperties: false
       required: [name]
       properties:
-        name: {description: The newcomer's., type: string, pattern: '^[a-z0-9-]{1,63}$'}
+        name: {description: The name of the joining member., type: string, pattern: '^[a-z0-9-]{1,63}$'}
     TokenMade:
       type: object
       required: [id, revision]
       properties:
         id: {$ref: '#/components/schemas/TokenId'}
-        token: {description: 'For `Authorization: Bearer`.', type: string}
+        token: {description: 'The secret to send in `Authorization: Bearer`.', type: string}
         identity: {$ref: '#/components/schemas/AccessName'}
         invites: {type: string}
         revision: {$ref: '#/components/schemas/Revision'}
@@ -4268,11 +4332,11 @@ components:
       properties:
         id: {$ref: '#/components/schemas/TokenId'}
         identity: {$ref: '#/components/schemas/AccessName'}
-        invites: {description: 'Of an invitation, the newcomer.', type: string}
+        invites: {description: 'For a join token, the name of the joining member.', type: string}
         note: {type: string}
         created_at: {type: string, format: date-time}
         expires_in: {$ref: '#/components/schemas/Duration'}
-        used_at: {description: Its last use was at most five minutes later., type: string, format: date-time}
+        used_at: {description: 'The time of the last use, which may have been up to five minutes later.', type: string, format: date-time}
     TokenList:
       type: object
       required: [revision, tokens]
@@ -4285,9 +4349,9 @@ components:
       required: [enabled, narrowed, identity, proof, operator, policies]
       properties:
         enabled: {type: boolean}
-        narrowed: {description: 'Anonymous has lost a right, so an unknown token gets 401.', type: boolean}
+        narrowed: {description: 'Whether anonymous access is restricted. If it is, an unknown access token gets 401.', type: boolean}
         identity: {type: string}
-        proof: {description: '`token ID`, `certificate NAME`, `socket` or `none`.', type: string}
+        proof: {description: 'The caller''s credential: `token ID`, `certificate NAME`, `socket` or `none`.', type: string}
         operator: {type: boolean}
         policies: {type: array, items: {$ref: '#/components/schemas/AccessName'}}
     AccessEnabled:
@@ -4295,35 +4359,35 @@ components:
       required: [enabled, changed, revision]
       properties:
         enabled: {type: boolean, const: true}
-        changed: {description: It was off before., type: boolean}
+        changed: {description: Whether this request enabled access control., type: boolean}
         revision: {$ref: '#/components/schemas/Revision'}
     AccessChanged:
       type: object
       required: [name, revision, sessions_ended]
       properties:
-        name: {description: 'Of a token, its id.', type: string}
+        name: {description: 'The name of the policy or identity, or the id of the token.', type: string}
         revision: {$ref: '#/components/schemas/Revision'}
-        sessions_ended: {description: By `now`., type: integer}
+        sessions_ended: {description: The number of sessions that `now` closed., type: integer}
     Verdict:
       type: object
       required: [identity, allowed, revision]
       properties:
         identity: {type: string}
         allowed: {type: boolean}
-        policy: {description: That allows it., type: string}
-        rule: {description: Absent where the policy is an operator's., allOf: [{$ref: '#/components/schemas/Rule'}]}
-        detail: {description: What is missing., type: string}
+        policy: {description: The policy that grants the permission., type: string}
+        rule: {description: The rule that grants the permission. Omitted for an administrator policy., allOf: [{$ref: '#/components/schemas/Rule'}]}
+        detail: {description: The permission that is missing., type: string}
         revision: {$ref: '#/components/schemas/Revision'}
     PastErased:
       type: object
       required: [key, erased, revision]
       properties:
         key: {$ref: '#/components/schemas/Name'}
-        erased: {description: How many old values., type: integer}
+        erased: {description: The number of erased values., type: integer}
         revision: {$ref: '#/components/schemas/Revision'}
     Problem:
       type: object
-      description: RFC 9457.
+      description: An error response in the format of RFC 9457.
       required: [type, title, status, detail, code, retryable, request_id]
       properties:
         type: {type: string, examples: ['urn:gavel:problem:lock-held']}
@@ -4331,18 +4395,16 @@ components:
         status: {type: integer}
         detail: {type: string}
         code: {type: string, examples: [lock-held]}
-        retryable: {description: 'Whether the same request may succeed later, under another Idempotency-Key if it had one. Never with `repeated`.', type: boolean}
-        repeated: {description: 'The answer of the first try under this Idempotency-Key, which nothing changes any more. What it tells is of then.', type: boolean, const: true}
+        retryable: {description: 'Whether the same request may succeed later, with a new Idempotency-Key if it had one. Never true with `repeated`.', type: boolean}
+        repeated: {description: This is the stored response to the first attempt with this Idempotency-Key. It describes the state at that time., type: boolean, const: true}
         request_id: {type: string}
-        holders: {description: The one that has held it longest., type: array, items: {$ref: '#/components/schemas/Holder'}}
+        holders: {description: The oldest holder., type: array, items: {$ref: '#/components/schemas/Holder'}}
         holder_count: {type: integer}
         position: {type: integer}
-        lock: {description: Of several locks the one that it is about., allOf: [{$ref: '#/components/schemas/Name'}]}
-        lock_limit: {description: 'With `limit-mismatch`: the present limit, 0 for none.', type: integer}
+        lock: {description: 'The lock that caused the error, if the request named several.', allOf: [{$ref: '#/components/schemas/Name'}]}
+        lock_limit: {description: 'With `limit-mismatch`: the current limit, or 0 for none.', type: integer}
         cycle:
-          description: |
-            With `deadlock`: each session waits for a lock that needs the next one to go first, and
-            the last one's needs the first. At most 16 of them.
+          description: 'With `deadlock`: up to 16 waits of the cycle. Each session is blocked by the next, and the last by the first.'
           type: array
           items:
             type: object
@@ -4350,24 +4412,24 @@ components:
             properties:
               session: {$ref: '#/components/schemas/SessionId'}
               lock: {$ref: '#/components/schemas/Name'}
-        cycle_length: {description: With `deadlock`., type: integer}
+        cycle_length: {description: 'With `deadlock`: the number of waits in the cycle.', type: integer}
         token: {$ref: '#/components/schemas/Token'}
         revision: {$ref: '#/components/schemas/Revision'}
         oldest_revision: {$ref: '#/components/schemas/Revision'}
-        key: {description: 'With `compacted`, the one whose past is not known; with `schema-violation`, the one that was to be written.', type: string}
+        key: {description: 'With `compacted`, the key whose history is missing. With `schema-violation`, the key being written.', type: string}
         limit: {type: string}
-        retained_ms: {description: 'With `idempotency-key-expired`: the write was not executed within so many milliseconds before this refusal.', type: integer}
-        most: {description: With `too-much-at-once`., type: integer}
+        retained_ms: {description: 'With `idempotency-key-expired`: the write was not executed in this many milliseconds before the rejection.', type: integer}
+        most: {description: 'With `too-much-at-once`: the maximum allowed.', type: integer}
         quota:
           description: With `quota-exceeded`.
           type: object
           required: [prefix, what, limit, used, asked]
           properties:
-            prefix: {description: Empty for everything., type: string}
+            prefix: {description: Empty for the whole cluster., type: string}
             what: {type: string, enum: [bytes, keys, sessions]}
             limit: {type: integer}
             used: {type: integer}
-            asked: {description: On top of what is in use., type: integer}
+            asked: {description: The amount requested in addition to the current usage., type: integer}
         schema:
           description: With `schema-violation`.
           type: object
@@ -4377,13 +4439,13 @@ components:
             revision: {$ref: '#/components/schemas/Revision'}
         violations: {$ref: '#/components/schemas/Violations'}
         keys_checked: {description: With `schema-conflict`., type: integer}
-        complete: {description: With `schema-conflict`; every key was looked at., type: boolean}
+        complete: {description: 'With `schema-conflict`: whether every key was checked.', type: boolean}
         conflicts: {$ref: '#/components/schemas/Conflicts'}
-        epoch: {description: The newest., type: integer}
+        epoch: {description: The newest epoch., type: integer}
         reason: {description: 'With `members-refused`, `access-refused` and `forbidden`.', type: string}
-        identity: {description: 'With `forbidden`: who the caller is.', type: string}
+        identity: {description: 'With `forbidden`: the caller''s identity.', type: string}
         missing:
-          description: With `forbidden` for want of a right. Any one of the verbs would do.
+          description: 'With `forbidden`: the missing permission. Any one of the verbs is sufficient.'
           type: object
           required: [realm, verbs]
           properties:
@@ -4392,7 +4454,7 @@ components:
             name: {type: string}
             prefix: {type: string}
         plan: {$ref: '#/components/schemas/MemberPlan'}
-        has_begun: {description: With `upgrade-blocked`; an earlier request began the rise., type: boolean}
+        has_begun: {description: 'With `upgrade-blocked`, and with `outcome-unknown` from `POST /v1/upgrade`: whether finalising the upgrade has already started. If it has, do not roll back any member.', type: boolean}
         obstacles:
           description: With `upgrade-blocked`.
           type: array

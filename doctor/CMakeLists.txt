@@ -1,1 +1,1 @@
-gavel_room(doctor gavel-base)
+gavel_room(doctor gavel-base gavel-alarms)

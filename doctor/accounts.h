@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "alarms/alarm.h"
+
 namespace gavel::doctor {
 
 // What a member says of the TLS of one of its ports.
@@ -58,7 +60,7 @@ struct MemberStatus {
     std::uint64_t commits = 0;
     std::uint64_t proposals = 0;
     std::uint64_t reads = 0;
-    std::vector<std::string> alarms{};
+    std::vector<Alarm> alarms{};
     // A program that tells no level knows only the first.
     std::uint64_t level = 1;
     std::uint64_t newest_level = 1;

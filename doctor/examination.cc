@@ -5,9 +5,10 @@
 #include <span>
 #include <utility>
 
+#include "alarms/catalogue.h"
+#include "alarms/queries.h"
 #include "base/invariant.h"
 #include "base/words.h"
-#include "doctor/alarms.h"
 
 namespace gavel::doctor {
 namespace {
@@ -39,19 +40,16 @@ std::size_t largest_group(std::span<const std::uint64_t> voters, const Picture& 
 
 // Its own word is the latest.
 bool cannot_write(std::uint64_t member, const Picture& picture) {
-    if (const MemberStatus* own = picture.find(member))
-        return std::ranges::any_of(own->alarms, is_alarm_of_own_disk);
+    if (const MemberStatus* own = picture.find(member)) return reports_unwritable_disk(own->alarms);
     return std::ranges::any_of(picture.told, [member](const MemberStatus* other) {
-        return std::ranges::any_of(other->alarms, [member](const std::string& alarm) {
-            return is_alarm_of_disk(alarm, member);
-        });
+        return has_alarm_about(other->alarms, AlarmCode::member_disk_unwritable, member);
     });
 }
 
 // By the limit of `gavel member can-stop`, and of changes of members.
 bool is_behind(const KnownMember& member, const MemberStatus* told) {
     return member.lag.value_or(0) > KnownMember::lag_limit ||
-           (told != nullptr && std::ranges::any_of(told->alarms, is_alarm_of_catching_up));
+           (told != nullptr && reports_catching_up(told->alarms));
 }
 
 std::string in_turn(const std::string& first, const std::string& then) {
@@ -68,19 +66,34 @@ std::string with_commas(const std::vector<std::string>& names) {
 std::string advice_on_those_that_run(const Margin& margin) {
     const std::string unwritable = with_commas(margin.unwritable);
     const std::string behind = with_commas(margin.behind);
-    return in_turn(
-        unwritable.empty() ? "" : "See to the disk of " + unwritable + " first, as the alarms say.",
-        behind.empty() ? "" : "Let " + behind + " catch up, and stop no member meanwhile.");
+    return in_turn(unwritable.empty()
+                       ? ""
+                       : "First fix the disk of " + unwritable + "; see the alarms for details.",
+                   behind.empty() ? ""
+                                  : "Wait for " + behind +
+                                        " to catch up, and do not stop any member until then.");
 }
 
 std::string advice_on_no_margin(const Margin& margin) {
-    if (margin.alive == margin.voters) return "Let another one join: gaveld --join.";
+    if (margin.alive == margin.voters)
+        return "Add another member with gaveld --join (see membership.md).";
     const bool is_one_away =
         margin.alive + margin.unwritable.size() + margin.behind.size() < margin.voters;
-    return in_turn(advice_on_those_that_run(margin),
-                   is_one_away ? "Start the members that are down, and mend the network. Replace "
-                                 "one that is lost: gavel member rm, then gaveld --join."
-                               : "");
+    return in_turn(
+        advice_on_those_that_run(margin),
+        is_one_away
+            ? "Start the members that are down, and check the network. Replace a permanently lost "
+              "member with gavel member rm and gaveld --join (see membership.md)."
+            : "");
+}
+
+std::string advice_on_alarm(AlarmCode code) { return std::string(definition_of(code).advice); }
+
+// These alarms mark steps of a migration, and other findings explain the next step.
+bool has_own_finding(AlarmCode code) {
+    using enum AlarmCode;
+    return code == upgrade_available || code == plaintext_allowed || code == plaintext_in_use ||
+           code == anonymous_unrestricted;
 }
 
 std::string count(std::size_t number, const std::string& one) {
@@ -162,13 +175,15 @@ bool Examination::founding() {
     for (const MemberStatus* told : picture_.told)
         waiting += (waiting.empty() ? "" : ", ") + name_of(*told);
     add(Level::problem, "not-founded", waiting,
-        (picture_.told.size() == 1 ? "has an empty directory, and waits to found the cluster"
-                                   : "have empty directories, and wait to found the cluster") +
+        (picture_.told.size() == 1
+             ? "has an empty data directory and is waiting to bootstrap the cluster"
+             : "have empty data directories and are waiting to bootstrap the cluster") +
             (absent.empty() && unmet.empty() ? "" : " with " + (absent.empty() ? unmet : absent)),
-        (absent.empty() ? std::string("Look")
-                        : "Start " + absent + " with the same --initial-cluster. Then look") +
-            " at the logs for a refusal, and whether all reach each other's peer addresses. If "
-            "the cluster has run before, that directory is lost: see membership.md.");
+        (absent.empty() ? std::string("Check")
+                        : "Start " + absent + " with the same --initial-cluster. Then check") +
+            " the logs for rejected connections, and verify that all members can reach each "
+            "other's peer addresses. If the cluster has run before, the data directory has been "
+            "lost: see membership.md.");
     alarms();  // A full disk may be why it waits.
     return true;
 }
@@ -204,12 +219,12 @@ void Examination::contact() {
     for (const auto& member : picture_.members) {
         if (picture_.find(member.id) != nullptr || member.last_contact) continue;
         add(Level::problem, "never-heard-from", name_of(member),
-            name_of(*picture_.best) + " has not heard from it since its own start",
-            "Start it; a new one with gaveld --join." +
-                (picture_.best->leader == 0
-                     ? ""
-                     : " If it runs, mend the network to it. If it will not come: " +
-                           removal_of(member) + "."));
+            name_of(*picture_.best) + " has had no contact with this member since starting",
+            "Start the member. If it is new, start it with gaveld --join (see membership.md)." +
+                (picture_.best->leader == 0 ? ""
+                                            : " If it is running, check the network to it. If it "
+                                              "is no longer needed, remove it: " +
+                                                  removal_of(member) + "."));
     }
 }
 
@@ -218,28 +233,28 @@ std::string Examination::advice_on_lost_majority() const {
     const Margin margin = margin_of(picture_);
     const std::string of_running = advice_on_those_that_run(margin);
     if (!of_running.empty() && margin.running == margin.voters)
-        return in_turn(of_running, picture_.apart.empty() ? "" : "Then mend the network.");
+        return in_turn(of_running, picture_.apart.empty() ? "" : "Then check the network.");
     // A majority that runs needs no recovery.
     if (!of_running.empty() && margin.running >= margin.quorum)
-        return in_turn(of_running, "Start members that are down, and mend the network.");
+        return in_turn(of_running, "Start the members that are down, and check the network.");
     const std::string of_others =
         picture_.has_tried_all
             ? ""
-            : "Ask the other members first: they may have gone on without this one.";
+            : "Check the other members first: they may have a quorum without this one.";
     return in_turn(in_turn(of_running, of_others),
-                   "Start members that are down, and mend the network. If a majority is lost for "
-                   "good: gaveld recover.");
+                   "Start the members that are down, and check the network. If a majority of the "
+                   "voters is permanently lost, use gaveld recover (see recovery.md).");
 }
 
 // The network comes first: a member that is cut off may have the damaged entry.
 std::string Examination::advice_on_no_leader() const {
     std::string advice =
-        "An election takes a second. If it does not end, a majority of the voters is down, cut "
-        "off or cannot write. " +
+        "A leader election takes about a second. If it does not finish, a majority of the voters "
+        "is down, unreachable or unable to write to disk. " +
         advice_on_lost_majority();
     for (const MemberStatus* told : picture_.told) {
-        const auto alarm = std::ranges::find_if(told->alarms, is_alarm_of_damaged_log);
-        if (alarm != told->alarms.end()) return in_turn(advice, advice_on_alarm(*alarm));
+        if (has_alarm(told->alarms, AlarmCode::log_entry_corrupt))
+            return in_turn(advice, advice_on_alarm(AlarmCode::log_entry_corrupt));
     }
     return advice;
 }
@@ -255,14 +270,15 @@ void Examination::leader() {
         }
     }
     if (leaders == std::set<std::uint64_t>{0} && !picture_.is_partial) {
-        add(Level::problem, "no-leader", "", "nobody leads: no writes, no linearizable reads",
-            advice_on_no_leader());
+        add(Level::problem, "no-leader", "",
+            "no leader: writes and linearizable reads are unavailable", advice_on_no_leader());
     } else if (leaders.contains(0)) {
-        add(Level::problem, "no-leader-known", without, "knows of no leader",
-            "Look whether it reaches the other members' peer addresses.");
+        add(Level::problem, "no-leader-known", without, "no leader is known",
+            "Check that each member listed can reach the other members' peer addresses.");
     } else if (leaders.size() > 1) {
         add(Level::warning, "leaders-differ", "", "members follow different leaders",
-            "This passes with an election. If it stays, the network between members is cut.");
+            "This is normal during a leader election. If it persists, check for a network "
+            "partition.");
     }
 }
 
@@ -273,40 +289,43 @@ void Examination::links() {
     };
     for (const auto& [one, other] : picture_.apart) {
         add(Level::problem, "members-apart", named(one) + ", " + named(other),
-            "both run, and neither hears the other",
-            "Mend the network between their peer addresses. Their logs name a refusal.");
+            "both members are running but cannot reach each other",
+            "Check the network between their peer addresses, and look for rejected connections in "
+            "their logs.");
     }
 }
 
 void Examination::margin() {
     const Margin margin = margin_of(picture_);
     const char* are_there =
-        margin.alive == 1 ? " answers or is heard from, " : " answer or are heard from, ";
+        margin.alive == 1 ? " is reachable, quorum is " : " are reachable, quorum is ";
     const std::string state =
-        count(margin.alive, "voter") + " of " + std::to_string(margin.voters) +
+        std::to_string(margin.alive) + " of " + count(margin.voters, "voter") +
         (picture_.apart.empty() && margin.unwritable.empty() && margin.behind.empty()
              ? are_there
-             : " can act together, ") +
-        std::to_string(margin.quorum) + (margin.quorum == 1 ? " is needed" : " are needed");
+             : " can vote, quorum is ") +
+        std::to_string(margin.quorum);
     if (margin.lacks_quorum()) {
         add(Level::problem, "no-quorum", "", state, advice_on_lost_majority());
     } else if (margin.unsure > 0) {
         add(Level::problem, "quorum-unknown", "",
-            state + "; " + std::to_string(margin.unsure) + " more could not be asked",
-            "Ask them, too, as the notes below say.");
+            state + "; " + std::to_string(margin.unsure) + " more could not be queried",
+            "Query those members too; see the notes below.");
     } else if (margin.voters == 1) {
         add(Level::note, "single-voter", "",
-            "there is one voter: the loss of its disk is the loss of everything",
-            "Let two more join: gaveld --join. Until then take backups: gavel backup.");
+            "the cluster has only one voter: if its disk fails, all data is lost",
+            "Add two members with gaveld --join (see membership.md). Until then, take regular "
+            "backups with gavel backup FILE.");
     } else if (margin.tolerated() == 0) {
         add(Level::problem, "no-fault-tolerated", "",
-            state + (picture_.best->leader == 0 ? ": none may be lost"
-                                                : ": the loss of one more stops the cluster"),
+            state + (picture_.best->leader == 0
+                         ? ": no further failure can be tolerated"
+                         : ": one more failure makes the cluster unavailable"),
             advice_on_no_margin(margin));
     }
     if (margin.voters > 1 && margin.voters % 2 == 0) {
         add(Level::warning, "even-voters", "",
-            count(margin.voters, "voter") + " tolerate no more faults than " +
+            count(margin.voters, "voter") + " tolerate no more failures than " +
                 std::to_string(margin.voters - 1),
             "Add a voter (gavel member promote) or remove one (gavel member rm).");
     }
@@ -319,7 +338,7 @@ void Examination::lag() {
         if (picture_.find(member.id) == nullptr) continue;  // It is said that it is away.
         add(Level::warning, "lagging", name_of(member),
             std::to_string(*member.lag) + " slots behind " + name_of(*picture_.best),
-            "It catches up by itself. If that number grows, look at its disk and network.");
+            "The member catches up automatically. If the lag grows, check its disk and network.");
     }
 }
 
@@ -332,59 +351,62 @@ std::string Examination::advice_on_lost_directory(const MemberStatus& status) co
             return member.voter && told != nullptr && told->is_founding;
         }));
     if (margin.voters < lost + margin.quorum) {
-        return "Give it the old one back. If that is gone, too few are left for a majority: stop "
-               "all members and run gaveld recover (recovery.md).";
+        return "Put the original data directory back. If it is lost, too few voters remain for a "
+               "quorum: stop all members and use gaveld recover (see recovery.md).";
     }
-    return std::string(margin.lacks_quorum() ? "Start the members that are down first. " : "") +
-           "If the old one is gone: stop it, run " + removal_of(status) +
-           ", empty its directory again, then gaveld --join.";
+    return std::string(margin.lacks_quorum() ? "First start the members that are down. " : "") +
+           "If the original data directory is lost, stop the member, run " + removal_of(status) +
+           ", empty its data directory again, and start it with gaveld --join (see membership.md).";
 }
 
 void Examination::one_member(const MemberStatus& status) {
     const std::string who = name_of(status);
     if (status.is_founding) {
         add(Level::problem, "directory-lost", who,
-            "it has an empty directory, and the cluster has formed without that",
+            "its data directory is empty, but the cluster has already been bootstrapped",
             advice_on_lost_directory(status));
     } else if (!status.ready) {
         const bool is_socket = status.url.starts_with("unix:");
-        add(Level::problem, "not-ready", who, "it is not ready",
-            is_socket ? "Look at its log, and at: curl --unix-socket " + status.url.substr(5) +
-                            " 'localhost/readyz?verbose'"
-                      : "Look at " + status.url + "/readyz?verbose and at its log.");
+        add(Level::problem, "not-ready", who, "the member is not ready",
+            is_socket ? "Check its log and the output of: curl --unix-socket " +
+                            status.url.substr(5) + " 'localhost/readyz?verbose'"
+                      : "Check its log and the response from " + status.url + "/readyz?verbose.");
     }
     if (status.log_bytes_max > 0 && status.log_bytes > status.log_bytes_max / 4 * 3) {
         add(Level::problem, "log-filling", who,
-            "its log has " + size_text(status.log_bytes) + " of " + size_text(status.log_bytes_max),
-            "Look whether its disk keeps up; start it with a larger --log-map-size.");
+            "the replicated log uses " + size_text(status.log_bytes) + " of " +
+                size_text(status.log_bytes_max),
+            "Check whether its disk is too slow, or restart it with a larger --log-map-size.");
     }
     if (status.state_bytes_max > 0 && status.state_bytes > status.state_bytes_max / 2) {
         add(Level::problem, "state-filling", who,
-            "its state has " + size_text(status.state_bytes) + " of " +
-                size_text(status.state_bytes_max) + ", and a snapshot needs room beside it",
-            "Start it with a larger --state-map-size, or delete keys.");
+            "the state uses " + size_text(status.state_bytes) + " of " +
+                size_text(status.state_bytes_max) +
+                ", and installing a snapshot needs space for a second copy",
+            "Restart the member with a larger --state-map-size, or delete keys.");
     }
     if (&status == picture_.best && status.key_bytes > key_bytes_limit / 10 * 9) {
         add(Level::problem, "keys-filling", "",
-            "keys and values have " + size_text(status.key_bytes) + " of " +
+            "keys and values use " + size_text(status.key_bytes) + " of " +
                 size_text(key_bytes_limit),
-            "Delete keys: no more can be put soon.");
+            "Delete keys. Writes that add data are rejected at the limit.");
     }
 }
 
 // What is of the state, as a quota is, every member tells alike.
 void Examination::alarms() {
-    std::map<std::string, std::string> who;
+    std::map<std::pair<std::string, AlarmCode>, std::string> who;
     for (const MemberStatus* told : picture_.told) {
         for (const auto& alarm : told->alarms) {
-            if (alarm.ends_with("run gavel upgrade")) continue;  // No problem: see levels().
-            if (is_alarm_of_plain(alarm) || alarm.starts_with("anonymous may still")) continue;
-            auto& members = who[alarm];
+            if (has_own_finding(alarm.code)) continue;
+            auto& members = who[{alarm_message(alarm), alarm.code}];
             members += (members.empty() ? "" : ", ") + name_of(*told);
         }
     }
-    for (const auto& [alarm, members] : who)
-        add(Level::problem, "alarm", members, alarm, advice_on_alarm(alarm));
+    for (const auto& [alarm, members] : who) {
+        const auto& [message, code] = alarm;
+        add({Level::problem, "alarm", members, message, advice_on_alarm(code), code});
+    }
 }
 
 void Examination::anonymous() {
@@ -397,11 +419,11 @@ void Examination::anonymous() {
     std::string callers;
     for (const auto& address : addresses) callers += (callers.empty() ? "" : ", ") + address;
     const std::string who_came = picture_.knows_callers
-                                     ? (callers.empty() ? "nobody" : shorten(callers, 200)) +
-                                           " came without an identity in the last 10 minutes"
-                                     : "gavel access status tells who comes without an identity";
-    add(Level::warning, "anonymous-open", "", "anonymous may still do everything; " + who_came,
-        "Give each client a token or certificate, then: gavel identity set anonymous "
+                                     ? (callers.empty() ? "no client" : shorten(callers, 200)) +
+                                           " made anonymous requests in the last 10 minutes"
+                                     : "gavel access status lists the anonymous clients";
+    add(Level::warning, "anonymous-open", "", "anonymous access is unrestricted; " + who_came,
+        "Give each client an access token or a certificate, then run: gavel identity set anonymous "
         "--no-policies");
 }
 
@@ -414,7 +436,7 @@ void Examination::versions() {
     std::string all;
     for (const auto& version : versions) all += (all.empty() ? "" : ", ") + version;
     add(Level::warning, "versions-differ", "", "members run different versions: " + all,
-        "Bring all to the newest, one after the other.");
+        "Upgrade the remaining members one at a time (see upgrade.md).");
 }
 
 // What comes next in an upgrade.
@@ -431,10 +453,8 @@ void Examination::levels() {
             list += (list.empty() ? "" : ", ") + name_of(member);
             continue;
         }
-        for (const auto& alarm : asked->alarms) {
-            has_begun = has_begun || alarm.starts_with("the rise to format level");
-            differ = differ || alarm.starts_with("the state differs");
-        }
+        has_begun = has_begun || has_alarm(asked->alarms, AlarmCode::upgrade_incomplete);
+        differ = differ || has_alarm(asked->alarms, AlarmCode::state_diverged);
         highest.level = std::max(highest.level, asked->level);
         highest.marked_level = std::max(highest.marked_level, asked->marked_level);
         highest.newest_level = std::max(highest.newest_level, asked->newest_level);
@@ -452,49 +472,55 @@ void Examination::levels() {
     }
     const std::string named = "format level " + std::to_string(highest.newest_level);
     if (has_begun || highest.marked_level > highest.level) {
-        add(Level::warning, "upgrade-due", "", "the rise to " + named + " has begun",
-            "Start every member with the new gaveld: gavel upgrade names those that lack.");
+        add(Level::warning, "upgrade-due", "",
+            "the upgrade to " + named + " has started but is not complete",
+            "Restart every member with the new gaveld. gavel upgrade lists the members that still "
+            "need it.");
     } else if (differ) {
         add(Level::warning, "not-compared", "", "the members' states differ",
-            "Do not go on with the upgrade: the old program is still a way back.");
+            "Do not finalise the upgrade; you can still roll back (see upgrade.md).");
     } else if (!away.empty()) {
-        add(Level::note, "upgrade-next", away, "the upgrade to " + named + " waits for it",
-            "Start it first, or remove it.");
+        add(Level::note, "upgrade-next", away,
+            "the upgrade to " + named + " is waiting for the members listed",
+            "Start or remove each of them first.");
     } else if (!unasked.empty()) {
         add(Level::note, "upgrade-next", unasked,
-            "it runs, but could not be asked how far its upgrade is",
-            "Run gavel doctor where it reaches every member.");
+            "running, but could not be queried for its upgrade status",
+            "Run gavel doctor from a host that can reach every member.");
     } else if (!uncompared.empty()) {
         add(Level::warning, "not-compared", uncompared,
-            "its state was not yet found equal to the others'",
-            "Wait some seconds before you go on with the upgrade.");
+            "its state has not yet been verified against the other members",
+            "Wait a few seconds before you continue the upgrade.");
     } else if (older.empty()) {
         add(Level::warning, "upgrade-due", "",
             "the cluster is at format level " + std::to_string(highest.level) +
-                ", and all members know " + named,
-            "Run gavel upgrade. After that no member can go back to its old program.");
+                ", and all members support " + named,
+            "Run gavel upgrade to finalise the upgrade. After that, you cannot roll back.");
     } else {
-        add(Level::note, "upgrade-next", older, "its program does not know " + named,
-            "Upgrade one member, the leader last, then ask again.");
+        add(Level::note, "upgrade-next", older, "its version does not support " + named,
+            "Upgrade one member at a time, the leader last, and run gavel doctor after each.");
     }
 }
 
 void Examination::pending_changes() {
     if (picture_.has_pending) {
         add(Level::note, "members-change", "",
-            "a set of members is decided that does not govern yet",
-            "It will, by itself: gavel member ls.");
+            "a membership change is committed but not yet in effect",
+            "It takes effect automatically. Check with gavel member ls.");
     }
     for (const auto& member : picture_.members) {
         if (!member.wants_vote || member.voter) continue;
         add(Level::note, "waits-for-vote", name_of(member),
-            "a learner that gets a vote once it has caught up", "Wait: gavel member ls.");
+            "this learner will be promoted to voter once it has caught up",
+            "Wait, and check its progress with gavel member ls.");
     }
 }
 
 std::string advice_on_unreachable(const KnownMember& member) {
-    return "Start it, or mend the network to it. If its disk is lost and a majority runs: " +
-           removal_of(member) + ", then gaveld --join with an empty directory.";
+    return "Start the member, or check the network to it. If its disk is lost and the cluster has "
+           "a quorum, run " +
+           removal_of(member) +
+           ", then start it with gaveld --join and an empty data directory (see membership.md).";
 }
 
 }  // namespace gavel::doctor

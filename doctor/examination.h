@@ -23,6 +23,7 @@ struct Finding {
     std::string who{};   // A member or an endpoint; empty: the cluster.
     std::string what{};
     std::string advice{};
+    std::optional<AlarmCode> alarm{};  // Set if the finding reports an alarm.
 
     friend bool operator==(const Finding&, const Finding&) = default;
 };

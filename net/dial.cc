@@ -62,7 +62,7 @@ private:
             all.is_pending = all.is_pending || known.is_pending;
             if ((!known.addresses.empty() && !all.awaits_fresh) || !all.trouble.empty()) continue;
             all.trouble = "cannot resolve " + address.host + ": " +
-                          (known.is_pending ? "the name server does not answer" : known.trouble);
+                          (known.is_pending ? "the DNS server does not respond" : known.trouble);
         }
         if (options_.turns != nullptr) options_.turns->arrange(all.addresses);
         if (options_.arrange) options_.arrange(all.addresses);
@@ -134,8 +134,7 @@ private:
             if (worst == refused) worst = attempt.error;
         }
         const Kind kind = worst == refused ? Kind::refused : Kind::unreachable;
-        return {all.is_pending ? Kind::lookup_late : kind,
-                worst ? worst.message() : "no answer in time"};
+        return {all.is_pending ? Kind::lookup_late : kind, worst ? worst.message() : "timed out"};
     }
 
     void end(DialResult result) {

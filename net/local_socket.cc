@@ -18,11 +18,11 @@ std::error_code last_error() { return {errno, std::generic_category()}; }
 std::string clear_the_way(const std::string& path) {
     struct stat found {};
     if (::lstat(path.c_str(), &found) != 0) return {};
-    if (!S_ISSOCK(found.st_mode)) return "something that is no socket has this name";
+    if (!S_ISSOCK(found.st_mode)) return "the path exists and is not a socket";
     const auto tried = connect_at(path);
     if (tried) ::close(*tried);
     if (tried || tried.error() == std::errc::resource_unavailable_try_again) {
-        return "another process listens there";
+        return "another process is listening on it";
     }
     // Whoever may not connect cannot tell whether the socket is dead.
     if (tried.error() != std::errc::connection_refused) return tried.error().message();
@@ -56,7 +56,7 @@ Result<std::unique_ptr<LocalListener>, ConfigError> LocalListener::open(boost::a
     listener->acceptor_.open({}, error);
     if (!error) listener->acceptor_.bind(path, error);
     if (error == boost::system::errc::no_such_file_or_directory) {
-        return failure("its folder is missing");
+        return failure("its directory does not exist");
     }
     if (error) return failure(error.message());
 

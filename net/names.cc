@@ -99,7 +99,7 @@ void look_up(const Address& address) {
         ++names().lookups;
         name.known.asked_at = std::chrono::steady_clock::now();
     } else {
-        name.known.trouble = "no thread is left for a lookup";
+        name.known.trouble = "no thread is available for the DNS lookup";
     }
 }
 

@@ -2,6 +2,7 @@
 
 #include <lmdb.h>
 #include <signal.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -19,34 +20,45 @@ constexpr unsigned patience_seconds = 2;
 std::atomic<int> late_exit_code = storage_exit_code;
 static_assert(std::atomic<int>::is_always_lock_free);
 
+bool is_address_space_limited() {
+    rlimit limit{};
+    return ::getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY;
+}
+
 std::string_view advice(int code) {
     switch (code) {
         case MDB_MAP_FULL:
-            return "Its largest size is reached: start again with a larger one";
+            return "The map size is exhausted; restart with a larger --log-map-size or "
+                   "--state-map-size";
         case ENOSPC:
         case EDQUOT:
-            return "Make room on its volume, then start again";
+            return "Free disk space on the volume, then restart";
         // A full disk may show itself as this, too.
         case EIO:
         case MDB_PANIC:  // The page that ends a commit could not be written.
-            return "Look for room on its volume, and at the disk itself, then start again";
+            return "Check the free space on the volume and the health of the disk, then restart";
         case ENOMEM:
-            return "Make memory available, then start again";
+            // The maps take address space for their whole size, however little they hold.
+            if (is_address_space_limited()) {
+                return "The limit on address space (ulimit -v, LimitAS=) must cover --log-map-size "
+                       "and --state-map-size; raise the limit or lower those options, then restart";
+            }
+            return "Free memory or raise the memory limit, then restart";
         case MDB_CORRUPTED:
         case MDB_CURSOR_FULL:  // A page leads back to itself.
         case MDB_PAGE_NOTFOUND:
-            return "Its file is damaged: remove this member and let it join anew, "
-                   "empty";
+            return "The file is corrupt; remove this member and rejoin it with an empty data "
+                   "directory";
         default:
-            return "Look at its disk and file system, then start again";
+            return "Check the disk and the file system, then restart";
     }
 }
 
 }  // namespace
 
 std::string explain(std::string_view environment, const DiskError& error) {
-    std::string line("storage of the ");
-    line.append(environment).append(" failed to ").append(error.operation).append(": ");
+    std::string line("the ");
+    line.append(environment).append(" storage failed to ").append(error.operation).append(": ");
     line.append(mdb_strerror(error.code)).append(". ");
     return line.append(advice(error.code));
 }

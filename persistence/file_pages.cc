@@ -137,13 +137,13 @@ private:
 
 std::optional<StorageError> fault_of_file(const fs::path& file) {
     const StorageError cut_off{
-        "its file is shorter than its pages: it was cut off or copied in part"};
+        "the file is shorter than its pages: it was truncated or only partly copied"};
     try {
         PagesOfFile pages(file);
         if (!pages.has_commits_in_turn()) {
             return StorageError{
-                "the number of a commit is damaged in its file: remove this member and let it "
-                "join anew, empty"};
+                "a transaction number in the file is corrupt; remove this member and rejoin it "
+                "with an empty data directory"};
         }
         return pages.lacks_only_free_ones() ? std::nullopt : std::optional(cut_off);
     } catch (const Unreadable&) {

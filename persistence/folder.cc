@@ -58,8 +58,9 @@ bool is_log_open(const fs::path& folder) {
 }
 
 StorageError in_use(const fs::path& folder, int how, const std::string& process) {
-    return {folder.string() + ": in use by " + (how == LOCK_EX ? "another" : "a") + " gaveld" +
-            (process.empty() ? "" : ", process " + process)};
+    return {.what = folder.string() + ": in use by " + (how == LOCK_EX ? "another" : "a") +
+                    " gaveld" + (process.empty() ? "" : ", process " + process),
+            .is_in_use = true};
 }
 
 // Whether something stands there that is no file of at most `most` bytes, all among `letters`. What
@@ -190,8 +191,8 @@ std::optional<StorageError> unfit_for_new_member(const fs::path& folder, bool ha
     }
     if (!has_state && (has_environment(folder, "state") || has_rows(folder / "state"))) {
         return StorageError{folder.string() +
-                            ": holds a member's state but not its log: a member without its "
-                            "memory must not vote; use an empty directory"};
+                            ": contains a member's state but not its log, so the member has lost "
+                            "its votes; use an empty data directory"};
     }
     for (auto it = fs::directory_iterator(folder, error); !error && it != fs::directory_iterator();
          it.increment(error)) {
@@ -200,13 +201,13 @@ std::optional<StorageError> unfit_for_new_member(const fs::path& folder, bool ha
         if (name == "lock" || name == "lost+found" || name.starts_with('.')) continue;
         std::error_code ignored;
         if ((name == "log" || name == "state") && !it->is_regular_file(ignored)) continue;
-        return StorageError{folder.string() + ": not a Gavel data directory: it holds '" + name +
+        return StorageError{folder.string() + ": not a Gavel data directory: it contains '" + name +
                             "'; use an empty directory"};
     }
     if (error) return StorageError{folder.string() + ": " + error.message()};
     if (const auto name = foreign_namesake(folder)) {
         return StorageError{folder.string() + ": not a Gavel data directory: its '" + *name +
-                            "' is another program's; use an empty directory"};
+                            "' belongs to another program; use an empty directory"};
     }
     return std::nullopt;
 }
@@ -214,7 +215,7 @@ std::optional<StorageError> unfit_for_new_member(const fs::path& folder, bool ha
 // The renaming decides: no program starts a member from a state without its log.
 std::optional<StorageError> discard_member(const fs::path& folder) {
     if (::rename((folder / "log").c_str(), (folder / discarded_log).c_str()) != 0) {
-        return system_error(folder / "log", "cannot be put aside");
+        return system_error(folder / "log", "cannot be renamed");
     }
     if (auto error = sync_folder(folder)) return error;
     return remove_remains(folder);
@@ -240,7 +241,7 @@ std::optional<StorageError> make_folder(const fs::path& folder) {
         return ::access(above.c_str(), R_OK | W_OK) == 0 ? sync_folder(above) : std::nullopt;
     }
     errno = errno == EEXIST ? ENOTDIR : errno;
-    return system_error(folder, "cannot be made");
+    return system_error(folder, "cannot be created");
 }
 
 std::optional<StorageError> sync_folder(const fs::path& folder) {

@@ -11,7 +11,7 @@ namespace gavel::persistence {
 
 Result<Glance, StorageError> glance_at(const std::filesystem::path& folder) {
     constexpr MDB_dbi tables_of_log_max = 8;
-    const StorageError no_member{.what = "no Gavel data is here", .nothing_there = true};
+    const StorageError no_member{.what = "no Gavel data found", .nothing_there = true};
     if (lacks_environment(folder, "log")) return in(folder, no_member);
     // Without that file no member runs, and LMDB would make one that the next member cannot open.
     using Writer = lmdb::Environment::Writer;

@@ -66,15 +66,15 @@ std::string read_around_damage(std::size_t bytes, const ReadAt& read_at) {
 
 void Journal::make(const fs::path& folder) {
     const File file(folder / file_name, O_RDWR | O_CREAT | O_TRUNC);
-    if (file.get() < 0) fail("make the journal", errno);
+    if (file.get() < 0) fail("create the journal", errno);
     // Written, not only reserved: a block written for the first time costs a change of the file
     // system's own records with its sync.
     const std::string zeros(1U << 20, '\0');
     for (std::size_t at = 0; at < file_bytes; at += zeros.size()) {
         const ssize_t written =
             ::pwrite(file.get(), zeros.data(), zeros.size(), static_cast<off_t>(at));
-        if (written < 0) fail("make the journal", errno);
-        if (static_cast<std::size_t>(written) != zeros.size()) fail("make the journal", ENOSPC);
+        if (written < 0) fail("create the journal", errno);
+        if (static_cast<std::size_t>(written) != zeros.size()) fail("create the journal", ENOSPC);
     }
     if (::fsync(file.get()) != 0) fail("sync the new journal", errno);
 }
@@ -89,15 +89,16 @@ Result<Journal, StorageError> Journal::open(const fs::path& folder, std::string_
                                 ": cannot be opened: " + std::generic_category().message(errno)};
         }
         return StorageError{path +
-                            ": missing: a member without its memory must not vote; remove "
-                            "it and let it join anew, empty"};
+                            ": the journal is missing, so this member has lost its votes; remove "
+                            "this member and rejoin it with an empty data directory"};
     }
     struct stat found {};
-    if (::fstat(file.get(), &found) != 0) fail("ask for the journal's size", errno);
+    if (::fstat(file.get(), &found) != 0) fail("read the journal's size", errno);
     if (static_cast<std::size_t>(found.st_size) != file_bytes) {
-        return StorageError{path +
-                            ": has another size than a journal: it was cut off or copied in "
-                            "part; remove this member and let it join anew, empty"};
+        return StorageError{
+            path +
+            ": the journal has the wrong size: it was truncated or only partly copied; remove this "
+            "member and rejoin it with an empty data directory"};
     }
     return Journal(file.release(), Seal(std::string(owner) + packed(secret), file_name), access);
 }
@@ -223,11 +224,10 @@ Result<std::vector<Journal::Batch>, StorageError> Journal::read(std::uint64_t af
         }
     }
     if (latest < after) {
-        return StorageError{
-            "the log's journal is blank, was set back or is another member's: batch " +
-            std::to_string(after) +
-            " is not in it: this member can no longer keep its word; remove it and let it join "
-            "anew, empty"};
+        return StorageError{"the log's journal is empty, outdated or from another member: batch " +
+                            std::to_string(after) +
+                            " is missing, so this member may have lost votes; remove this member "
+                            "and rejoin it with an empty data directory"};
     }
     half_ = half_of_latest;
     turn();
@@ -236,10 +236,10 @@ Result<std::vector<Journal::Batch>, StorageError> Journal::read(std::uint64_t af
     for (auto& [number, batch] : found) {
         if (number != after + batches.size() + 1) {
             return StorageError{
-                "the log's journal is damaged: batch " +
+                "the log's journal is corrupt: batch " +
                 std::to_string(after + batches.size() + 1) +
-                " cannot be read, and later ones can: this member can no longer keep its word; "
-                "remove it and let it join anew, empty"};
+                " is unreadable although later batches are intact, so this member may have lost "
+                "votes; remove this member and rejoin it with an empty data directory"};
         }
         batches.push_back(std::move(batch));
     }

@@ -33,8 +33,8 @@ inline void check(int code, const char* operation) {
 inline std::uint64_t bytes_reached_by(MDB_env* env) {
     MDB_envinfo info{};
     MDB_stat stat{};
-    check(mdb_env_info(env, &info), "ask for the size");
-    check(mdb_env_stat(env, &stat), "ask for the size");
+    check(mdb_env_info(env, &info), "read the database size");
+    check(mdb_env_stat(env, &stat), "read the database size");
     return (static_cast<std::uint64_t>(info.me_last_pgno) + 1) * stat.ms_psize;
 }
 
@@ -49,11 +49,11 @@ public:
         check(mdb_env_create(&env), "create");
         env_.reset(env);
         watch_for_damage();
-        check(mdb_env_set_mapsize(env, map_bytes), "set the largest size");
+        check(mdb_env_set_mapsize(env, map_bytes), "set the map size");
         check(mdb_env_set_maxdbs(env, tables_max), "set the number of tables");
         check(mdb_env_open(env, folder.c_str(), MDB_NOTLS, 0600), "open");
         int dead = 0;
-        check(mdb_reader_check(env, &dead), "forget dead readers");
+        check(mdb_reader_check(env, &dead), "clear stale readers");
     }
 
     // With `none` not a byte changes on the disk, and no process may write there meanwhile. With
@@ -68,7 +68,7 @@ public:
             MDB_env* env = nullptr;
             check(mdb_env_create(&env), "create");
             environment.env_.reset(env);
-            check(mdb_env_set_mapsize(env, map_bytes), "set the largest size");
+            check(mdb_env_set_mapsize(env, map_bytes), "set the map size");
             check(mdb_env_set_maxdbs(env, tables_max), "set the number of tables");
             environment.watch_for_damage();
             const unsigned flags =
@@ -89,8 +89,8 @@ public:
     bool reopen(MDB_dbi tables_max) {
         const char* path = nullptr;
         int file = -1;
-        check(mdb_env_get_path(get(), &path), "ask for its folder");
-        check(mdb_env_get_fd(get(), &file), "ask for its file");
+        check(mdb_env_get_path(get(), &path), "get the database path");
+        check(mdb_env_get_fd(get(), &file), "get the file descriptor");
         const std::string folder = path;
         const std::string data = folder + "/data.mdb";
         struct stat held {};
@@ -118,14 +118,14 @@ public:
 
     std::size_t page_bytes() const {
         MDB_stat stat{};
-        check(mdb_env_stat(get(), &stat), "ask for the size of a page");
+        check(mdb_env_stat(get(), &stat), "read the page size");
         return stat.ms_psize;
     }
 
     // The largest size that it was last opened with.
     std::uint64_t map_bytes() const {
         MDB_envinfo info{};
-        check(mdb_env_info(get(), &info), "ask for the size");
+        check(mdb_env_info(get(), &info), "read the database size");
         return info.me_mapsize;
     }
 
@@ -142,8 +142,9 @@ private:
         check(mdb_env_create(&env), "create");
         const std::unique_ptr<MDB_env, Close> owned(env);
         check(mdb_env_open(env, draft.c_str(), MDB_NOSUBDIR | MDB_NOLOCK, 0600), "open");
-        check(mdb_env_sync(env, 1), "sync its new file");
-        if (std::rename(draft.c_str(), path.c_str()) != 0) check(errno, "name its new file");
+        check(mdb_env_sync(env, 1), "sync the new database file");
+        if (std::rename(draft.c_str(), path.c_str()) != 0)
+            check(errno, "rename the new database file");
     }
 
     // LMDB would map it without blocks, and a full volume would then look like a damaged page.
@@ -154,14 +155,14 @@ private:
         ::close(file);
         if (code != ENOSPC && code != EDQUOT) return;
         std::remove(path.c_str());
-        check(code, "make its lock file");
+        check(code, "create the lock file");
     }
 
     // A page that is not what LMDB takes for granted, a blank one for example, shows itself like
     // one that the disk does not give: to whoever reads it that is the same.
     void watch_for_damage() const {
         check(mdb_env_set_assert(get(), [](MDB_env*, const char*) { std::raise(SIGBUS); }),
-              "watch for damage");
+              "install the corruption handler");
     }
 
     struct Close {
@@ -222,9 +223,9 @@ public:
     MDB_dbi own_table(const char* name, unsigned flags) {
         const MDB_dbi opened = table(name, flags);
         unsigned stored = 0;
-        check(mdb_dbi_flags(get(), opened, &stored), "ask for the kind of a table");
+        check(mdb_dbi_flags(get(), opened, &stored), "read the type of a table");
         if (stored != (flags & ~unsigned{MDB_CREATE})) {
-            throw DiskError{"check the kind of a table", MDB_CORRUPTED};
+            throw DiskError{"verify the type of a table", MDB_CORRUPTED};
         }
         return opened;
     }
@@ -253,7 +254,7 @@ public:
     }
 
     // Every key of the table is gone.
-    void clear(MDB_dbi table) { check(mdb_drop(get(), table, 0), "empty a table"); }
+    void clear(MDB_dbi table) { check(mdb_drop(get(), table, 0), "clear a table"); }
 
     // The number of the commit that it sees; of one that writes, its own.
     std::uint64_t commit_number() const { return mdb_txn_id(get()); }
@@ -261,7 +262,7 @@ public:
     // Bytes of the pages that a table fills.
     std::uint64_t bytes_of(MDB_dbi table) const {
         MDB_stat stat{};
-        check(mdb_stat(get(), table, &stat), "ask for a table's size");
+        check(mdb_stat(get(), table, &stat), "read the size of a table");
         return (stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages) *
                static_cast<std::uint64_t>(stat.ms_psize);
     }
@@ -276,7 +277,7 @@ public:
     // As LMDB counted them when it wrote them.
     std::uint64_t entries_of(MDB_dbi table) const {
         MDB_stat stat{};
-        check(mdb_stat(get(), table, &stat), "ask for a table's size");
+        check(mdb_stat(get(), table, &stat), "read the size of a table");
         return stat.ms_entries;
     }
 

@@ -38,23 +38,24 @@ void make_journal(const fs::path& place, const Identity& identity) {
 }
 
 std::string explain_diverged(Slot slot) {
-    return "its state at slot " + std::to_string(slot.number) +
-           " was not that of the other members: it must not serve again; keep it for "
-           "examination and let the member join anew, empty";
+    return "this member's state at slot " + std::to_string(slot.number) +
+           " differed from that of the other members, so it must not serve again; keep the "
+           "directory for analysis, then remove this member and rejoin it with an empty data "
+           "directory";
 }
 
 std::string explain_retired(const Identity& identity, Slot slot) {
     return "member " + std::to_string(identity.member) + ", '" + identity.name +
            "', was removed from its cluster at slot " + std::to_string(slot.number) +
-           " and cannot come back; let it join anew, with an empty directory";
+           " and cannot restart; rejoin it with an empty data directory";
 }
 
 std::string explain_set_back(const Identity& identity) {
-    return "the other members have seen more of member " + std::to_string(identity.member) + ", '" +
+    return "the data directory of member " + std::to_string(identity.member) + ", '" +
            identity.name +
-           "', than stands in it: it was set back in time, and has forgotten what it promised; "
-           "remove the member (gavel member rm " +
-           std::to_string(identity.member) + ") and let it join anew, with an empty directory";
+           "', is an outdated copy, so the member has lost votes that it cast; remove the member "
+           "(gavel member rm " +
+           std::to_string(identity.member) + ") and rejoin it with an empty data directory";
 }
 
 // What is wrong with opening `there` as `wanted`; nothing, when they are the same member.
@@ -64,8 +65,7 @@ std::optional<StorageError> mismatch(const Identity& there, const Identity& want
     };
     if (there.name != wanted.name || there.member != wanted.member) {
         const auto shown = [](const Identity& identity) {
-            return "member '" + identity.name + "' (number " + std::to_string(identity.member) +
-                   ")";
+            return "member '" + identity.name + "' (ID " + std::to_string(identity.member) + ")";
         };
         return belongs(shown(there), shown(wanted));
     }
@@ -226,7 +226,7 @@ struct LogStore::Impl {
 Result<LogStore, StorageError> LogStore::open(Options options, std::optional<Identity> fresh) {
     const fs::path folder = plain(options.folder);
     const bool made = has_environment(folder, log_environment);
-    if (!made && !fresh) return in(folder, {"no Gavel data is here", true});
+    if (!made && !fresh) return in(folder, {"no Gavel data found", true});
     if (!made) {
         if (auto error = unfit_for_new_member(folder, options.beside_state)) return *error;
         if (auto error = make_folder(folder)) return *error;
@@ -244,7 +244,7 @@ Result<LogStore, StorageError> LogStore::open(Options options, std::optional<Ide
         }
         Transaction transaction(environment, Transaction::Kind::write);
         if (is_blank(transaction)) {
-            if (!fresh) return in(folder, {"no Gavel data is here", true});
+            if (!fresh) return in(folder, {"no Gavel data found", true});
             // A first start makes the state last: beside one, a blank log is one that was lost.
             if (auto error = unfit_for_new_member(folder, options.beside_state)) return *error;
             make_journal(place, *fresh);
@@ -266,7 +266,7 @@ Result<LogStore, StorageError> LogStore::open(Options options, std::optional<Ide
     } catch (const DiskError& error) {
         if (error.code == MDB_NOTFOUND || error.code == MDB_INVALID ||
             error.code == MDB_INCOMPATIBLE) {
-            return in(folder, {"not a Gavel data directory: its log is not one of ours"});
+            return in(folder, {"not a Gavel data directory: its log was not written by gaveld"});
         }
         return in(folder, {explain(log_environment, error)});
     }
@@ -489,15 +489,15 @@ Result<paxos::Durable, StorageError> LogStore::recover(Slot applied, Slot replac
     try {
         impl_->settle({});
         impl_->cut_up_to(replaced, 0, stop);
-        if (stop.stop_requested()) return StorageError{"it was asked to stop"};
+        if (stop.stop_requested()) return StorageError{"interrupted by a shutdown request"};
         auto log = impl_->tables.read_above(applied);
         if (!log) return log.error();
         if (applied < log->cut) {
-            return StorageError{"the state stands at slot " + std::to_string(applied.number) +
-                                ", but the log is cut up to slot " +
+            return StorageError{"the state is at slot " + std::to_string(applied.number) +
+                                ", but the log is truncated up to slot " +
                                 std::to_string(log->cut.number) +
-                                ": the state was lost or set back; remove this member and let it "
-                                "join anew, empty"};
+                                ", so the state is missing or outdated; remove this member and "
+                                "rejoin it with an empty data directory"};
         }
         paxos::Durable recovered = paxos::recover(std::move(*log), applied);
         impl_->chosen_prefix = recovered.chosen_prefix.number;

@@ -45,8 +45,8 @@ std::optional<StorageError> LogTables::Handles::doubt_of_keys(const lmdb::Enviro
                           has_sound_keys(transaction, entries, cut);
     if (is_sound) return std::nullopt;
     return StorageError{
-        "the slot of a log entry is damaged, or a key that leads to it: this member can no longer "
-        "keep its word; remove it and let it join anew, empty"};
+        "the slot number or index key of a log entry is corrupt, so this member may have lost "
+        "votes; remove this member and rejoin it with an empty data directory"};
 }
 
 void LogTables::make(Transaction& transaction, const Identity& owner, std::uint64_t settled) {
@@ -231,7 +231,7 @@ Slot LogTables::cut_some(Slot through, std::uint64_t bytes, std::uint64_t freed_
             if (slot > through) {
                 // A damaged key would stop every cut here, and the log would never shrink again.
                 const auto next = cursor.next();
-                if (next && slot_of(next->key) <= slot) throw DiskError{"cut", MDB_CORRUPTED};
+                if (next && slot_of(next->key) <= slot) throw DiskError{"truncate", MDB_CORRUPTED};
                 break;
             }
             if (removed == cut_batch || bytes_used(transaction) <= enough) {
@@ -333,7 +333,7 @@ bool LogTables::is_damaged(Slot slot) const {
 std::map<std::uint16_t, proto::Acquaintance> LogTables::acquaintances() const {
     const Transaction transaction(environment_, Transaction::Kind::read);
     auto known = mark_table_.acquaintances(transaction);
-    if (!known) throw DiskError{"read whom it knows", MDB_CORRUPTED};
+    if (!known) throw DiskError{"read the records of other members", MDB_CORRUPTED};
     return std::move(*known);
 }
 

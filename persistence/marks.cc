@@ -25,11 +25,10 @@ constexpr std::string_view addresses_key = "addresses";
 constexpr std::string_view peer_prefix = "peer/";
 
 StorageError unreadable(std::string_view what) {
-    return {
-        .what = "the log's record of the " + std::string(what) +
-                " is damaged: this member can no longer keep its word; remove it and let it join "
-                "anew, empty",
-        .is_final = true};
+    return {.what = "the log's record of the " + std::string(what) +
+                    " is corrupt, so this member may have lost votes; remove this member and "
+                    "rejoin it with an empty data directory",
+            .is_final = true};
 }
 
 }  // namespace
@@ -41,21 +40,21 @@ Result<Marks, StorageError> MarkTable::read(const lmdb::Transaction& transaction
     const auto highest_promise = promised(transaction);
     if (!highest_promise) return unreadable("promise, in both copies,");
     const auto attempted = number(transaction, attempt_key);
-    if (!attempted) return unreadable("highest ballot tried");
+    if (!attempted) return unreadable("highest attempted ballot");
     const auto prefix = number(transaction, prefix_key);
-    if (!prefix) return unreadable("chosen prefix");
+    if (!prefix) return unreadable("committed prefix");
     const auto cut = number(transaction, cut_key);
-    if (!cut) return unreadable("cut");
+    if (!cut) return unreadable("truncation point");
     const auto boot = number(transaction, boot_key);
     if (!boot) return unreadable("boot counter");
     const auto settled = number(transaction, settled_key);
     if (!settled) return unreadable("settled batches");
     const auto direct = number(transaction, direct_key);
-    if (!direct) return unreadable("batches beside the journal");
+    if (!direct) return unreadable("batches that bypassed the journal");
     const auto known_runs = runs(transaction);
     if (!known_runs) return unreadable("latest runs");
     if (has_stray_key(transaction) || !is_searchable(transaction, meta_))
-        return unreadable("name of a mark");
+        return unreadable("metadata keys");
     Marks marks{.promised = *highest_promise,
                 .attempted = paxos::Ballot::from_number(*attempted),
                 .chosen_prefix = {*prefix},

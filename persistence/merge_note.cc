@@ -49,7 +49,7 @@ bool MergeNote::write(RowFolder& folder, const Seal& seal) const {
         const Descriptor file = folder.create(draft_name);
         folder.write(file, stored, 0);
         folder.forget_draft(stored.size());
-        if (::fdatasync(file.get()) != 0) throw DiskError{"sync the note of a merge", errno};
+        if (::fdatasync(file.get()) != 0) throw DiskError{"sync the compaction record", errno};
         return folder.rename(draft_name, name);
     } catch (const DiskError&) {
         folder.remove(draft_name);

@@ -11,7 +11,7 @@ namespace gavel::persistence {
 
 inline constexpr std::string_view note_ending = ".note";
 
-// How far a merge in place has come (docs/storage.md, "A merge in place").
+// How far a merge in place has come (docs/storage.md, "In-place compaction").
 struct MergeNote {
     struct Source {
         Commits commits{};

@@ -24,7 +24,7 @@ std::uint64_t within_address_space(std::uint64_t map_bytes) {
 std::optional<StorageError> unfit_for_state(const std::filesystem::path& given) {
     const std::filesystem::path folder = plain(given);
     if (has_environment(folder, "log")) {
-        return in(folder, {"a member has this directory already; use an empty one"});
+        return in(folder, {"the directory already belongs to a member; use an empty directory"});
     }
     return unfit_for_new_member(folder);
 }

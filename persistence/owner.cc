@@ -26,7 +26,7 @@ bool is_blank(const lmdb::Transaction& transaction) {
     MDB_dbi main{};
     lmdb::check(mdb_dbi_open(transaction.get(), nullptr, 0, &main), "open the main table");
     MDB_stat stat{};
-    lmdb::check(mdb_stat(transaction.get(), main, &stat), "look at the main table");
+    lmdb::check(mdb_stat(transaction.get(), main, &stat), "inspect the main table");
     return stat.ms_entries == 0;
 }
 
@@ -40,18 +40,18 @@ void write_owner(lmdb::Transaction& transaction, MDB_dbi meta, const Identity& i
 Result<Identity, StorageError> read_owner(lmdb::Transaction& transaction) {
     const MDB_dbi meta = transaction.own_table("meta", 0);
     const auto format = stored_level(transaction, meta);
-    if (!format) return StorageError{"not a Gavel data directory, or its format record is damaged"};
+    if (!format) return StorageError{"not a Gavel data directory, or its format record is corrupt"};
     if (*format > statemachine::newest_level) {
         return StorageError{.what = "written at format level " + std::to_string(*format) +
-                                    ", but this gaveld knows level " +
+                                    ", but this gaveld supports levels up to " +
                                     std::to_string(statemachine::newest_level) +
-                                    ": use a version that knows it",
+                                    "; use a newer version",
                             .is_too_new = true,
                             .is_final = true};
     }
     const auto payload = read(transaction, meta, identity_key);
     auto identity = payload ? unpacked_identity(*payload) : std::nullopt;
-    if (!identity) return StorageError{"its record of whose it is, is damaged"};
+    if (!identity) return StorageError{"the member's identity record is corrupt"};
     return std::move(*identity);
 }
 

@@ -42,7 +42,7 @@ RowChain::RowChain(const std::filesystem::path& place, RowFolder& folder, const 
             name.ends_with(draft_ending))
             leftovers_.push_back(name);
     }
-    if (error) throw DiskError{"list its folder", error.value()};
+    if (error) throw DiskError{"list its directory", error.value()};
     // Once a file holds all its commits, the merge has ended or was overtaken.
     std::erase_if(notes, [&named](Commits note) {
         return std::ranges::any_of(
@@ -68,7 +68,7 @@ void RowChain::follow(std::vector<Commits> named, const Seal& seal) {
             continue;
         }
         if (!damage_ && commits.first != next) {
-            damage_ = "the state's file before " + commits.file_name() + " is missing";
+            damage_ = "the state file before " + commits.file_name() + " is missing";
         }
         try {
             if (!damage_) {
@@ -90,12 +90,12 @@ void RowChain::follow_note(Commits commits, const Seal& seal) {
     std::optional<std::string> damage;
     try {
         if (std::erase(leftovers_, part_name) == 0) {
-            damage = "the state's file " + part_name + " is missing";
+            damage = "the state file " + part_name + " is missing";
         } else if (const auto note = MergeNote::read(folder_, seal, commits);
                    has_sources(files_, note)) {
             return take(note);
         } else {
-            damage = damage_.value_or("a state's file that " + part_name + " needs is missing");
+            damage = damage_.value_or("a state file that " + part_name + " needs is missing");
         }
     } catch (const DamagedFile& damaged) {
         damage = damaged.explained();

@@ -51,7 +51,7 @@ void fill_from(const Descriptor& file, const std::string& name, std::uint64_t at
             ::pread(file.get(), room.data() + has, room.size() - has, static_cast<off_t>(at + has));
         // A bad sector shows itself so, and a block whose sum the file system knows to be wrong.
         if (more == 0 || (more < 0 && errno == EIO)) throw DamagedFile{name};
-        if (more < 0 && errno != EINTR) throw DiskError{"read a file of rows", errno};
+        if (more < 0 && errno != EINTR) throw DiskError{"read a row file", errno};
         if (more > 0) has += static_cast<std::size_t>(more);
     }
 }
@@ -72,7 +72,7 @@ std::string Commits::file_name() const {
     return std::to_string(first) + '-' + std::to_string(last) + ".rows";
 }
 
-std::string DamagedFile::explained() const { return "the state's file " + name + " is damaged"; }
+std::string DamagedFile::explained() const { return "the state file " + name + " is corrupt"; }
 
 std::string StoredRow::name_of(const statemachine::RowKey& key) {
     return static_cast<char>(key.table) + key.key;
@@ -235,7 +235,7 @@ RowDraft::RowDraft(RowFolder& folder, const Seal& seal, const RowFile& part, Des
       written_bytes_(kept_bytes_) {
     // A run may have ended within a step, and the foot must be the file's end.
     if (size_of(of_part_) > kept_bytes_ && !cut_back())
-        throw DiskError{"cut a file of rows", errno};
+        throw DiskError{"truncate a row file", errno};
 }
 
 RowDraft::~RowDraft() {
@@ -303,7 +303,7 @@ void RowDraft::write(bool more_follows) {
         written_bytes_ += slice.size();
         const bool leaves_it_to_the_sync = rest.empty() && !more_follows;
         if (!leaves_it_to_the_sync && !write_slice(writable().get(), at, slice.size())) {
-            throw DiskError{"sync a file of rows", errno};
+            throw DiskError{"sync a row file", errno};
         }
     }
     unwritten_.clear();
@@ -312,7 +312,7 @@ void RowDraft::write(bool more_follows) {
 void RowDraft::sync() {
     write(false);
     made_->end_ = written_bytes_;
-    if (::fdatasync(writable().get()) != 0) throw DiskError{"sync a file of rows", errno};
+    if (::fdatasync(writable().get()) != 0) throw DiskError{"sync a row file", errno};
 }
 
 std::shared_ptr<const RowFile> RowDraft::finish(FileEnding ending) {

@@ -13,7 +13,7 @@
 #include "persistence/row_folder.h"
 #include "statemachine/state.h"
 
-// A file of rows in the order of their keys (docs/storage.md, "Files of rows"). Only a merge in
+// A file of rows in the order of their keys (docs/storage.md, "Row files"). Only a merge in
 // place changes one that others read: it adds to its part, and frees the front of its sources.
 namespace gavel::persistence {
 

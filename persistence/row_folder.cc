@@ -39,7 +39,7 @@ Descriptor::~Descriptor() {
 
 std::uint64_t size_of(const Descriptor& file) {
     struct stat facts {};
-    if (::fstat(file.get(), &facts) != 0) throw DiskError{"look at a file of rows", errno};
+    if (::fstat(file.get(), &facts) != 0) throw DiskError{"read the size of a row file", errno};
     return static_cast<std::uint64_t>(facts.st_size);
 }
 
@@ -61,7 +61,7 @@ void free_in_steps(const Descriptor& file) {
 
 RowFolder::RowFolder(const std::filesystem::path& place)
     : folder_(open_patiently(AT_FDCWD, place.c_str(), O_RDONLY | O_DIRECTORY)) {
-    if (folder_.get() < 0) throw DiskError{"open its folder", errno};
+    if (folder_.get() < 0) throw DiskError{"open its directory", errno};
     struct stat facts {};
     if (::fstatat(folder_.get(), reserve_name, &facts, AT_SYMLINK_NOFOLLOW) != 0) return;
     reserved_bytes_ = static_cast<std::uint64_t>(facts.st_blocks) * S_BLKSIZE;
@@ -72,13 +72,13 @@ RowFolder::RowFolder(const std::filesystem::path& place)
 
 Descriptor RowFolder::open(const std::string& name) const {
     Descriptor file = open_patiently(folder_.get(), name.c_str(), O_RDONLY);
-    if (file.get() < 0) throw DiskError{"open a file of rows", errno};
+    if (file.get() < 0) throw DiskError{"open a row file", errno};
     return file;
 }
 
 Descriptor RowFolder::open_to_write(const std::string& name) const {
     Descriptor file = open_patiently(folder_.get(), name.c_str(), O_WRONLY);
-    if (file.get() < 0 && errno != ENOENT) throw DiskError{"open a file of rows", errno};
+    if (file.get() < 0 && errno != ENOENT) throw DiskError{"open a row file", errno};
     return file;
 }
 
@@ -94,14 +94,14 @@ Descriptor RowFolder::create(const std::string& name) {
         if (file.get() < 0 && errno == ENOENT)
             file = Descriptor(::memfd_create("rows", MFD_CLOEXEC));
         if (file.get() >= 0) return file;
-        give_or_throw("make a file of rows", errno, given_for_a_name_bytes);
+        give_or_throw("create a row file", errno, given_for_a_name_bytes);
     }
 }
 
 bool RowFolder::rename(const std::string& from, const std::string& to) {
     while (::renameat(folder_.get(), from.c_str(), folder_.get(), to.c_str()) != 0) {
         if (errno == ENOENT) return false;
-        give_or_throw("name a file of rows", errno, given_for_a_name_bytes);
+        give_or_throw("rename a row file", errno, given_for_a_name_bytes);
     }
     return true;
 }
@@ -122,7 +122,7 @@ bool RowFolder::free_front(const std::string& name, std::uint64_t bytes) {
 }
 
 void RowFolder::sync() const {
-    if (::fsync(folder_.get()) != 0) throw DiskError{"sync its folder", errno};
+    if (::fsync(folder_.get()) != 0) throw DiskError{"sync its directory", errno};
 }
 
 void RowFolder::show_what_is_free() const {
@@ -144,7 +144,7 @@ void RowFolder::write(const Descriptor& file, std::string_view bytes, std::uint6
             bytes.remove_prefix(static_cast<std::size_t>(written));
             at += static_cast<std::uint64_t>(written);
         } else if (const int code = written == 0 ? ENOSPC : errno; code != EINTR) {
-            give_or_throw("write a file of rows", code, bytes.size());
+            give_or_throw("write a row file", code, bytes.size());
         }
     }
     given_in_vain_ = 0;
@@ -152,6 +152,9 @@ void RowFolder::write(const Descriptor& file, std::string_view bytes, std::uint6
 }
 
 // A call has failed. The gifts double, for each failure may wait for the volume's journal.
+// Freeing blocks of the reserve does not help if inodes or ext4's root-reserved blocks are
+// exhausted. After several attempts in vain, the member frees only what one write needs, every 30
+// seconds.
 void RowFolder::give_or_throw(const char* what, int code, std::uint64_t bytes) {
     const DiskError error{what, code};
     // What has defeated them may be over, though the volume is still full.

@@ -55,7 +55,7 @@ bool StateFiles::merge_in_place(const Between& between) {
 void StateFiles::await_the_end_of_snapshots() const {
     const auto until = Clock::now() + std::chrono::seconds(1);
     while (has_snapshots() && !stops_merging_) {
-        if (Clock::now() >= until) throw DiskError{"write a file of rows", ENOSPC};
+        if (Clock::now() >= until) throw DiskError{"write a row file", ENOSPC};
         std::this_thread::sleep_for(std::chrono::milliseconds(1));
     }
 }

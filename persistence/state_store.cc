@@ -19,7 +19,7 @@ namespace {
 
 constexpr const char* state_folder = "state";
 constexpr const char* emptied_folder = "emptied";
-constexpr const char* join_anew = ": remove this member and let it join anew, empty";
+constexpr const char* join_anew = "; remove this member and rejoin it with an empty data directory";
 
 // For the writer's calls.
 template <class Write>
@@ -30,7 +30,7 @@ void write_or_end(const Write& write) {
         end_process(state_folder, error);
     } catch (const DamagedFile& damaged) {
         end_process("gaveld: " + damaged.explained() +
-                    ". Start again: the start goes back to older files if it can.\n");
+                    ". Restart the member; it will fall back to older state files if possible.\n");
     }
 }
 
@@ -128,7 +128,8 @@ Result<StateStore, StorageError> StateStore::open(const Options& options) {
     if (!tables) {
         StorageError error = tables.error();
         if (!error.is_too_new && !error.is_of_another && has_rows(impl->place))
-            error.what += ". If only its data.mdb is damaged, it is enough to remove that file";
+            error.what +=
+                ". If only data.mdb in that directory is corrupt, deleting that file is sufficient";
         return error;
     }
     if (auto error = impl->take(std::move(*tables), options.beyond_bytes)) return *error;
@@ -180,7 +181,7 @@ void StateStore::commit(std::span<const statemachine::Row> rows,
 
 std::optional<std::string> StateStore::damage() const {
     const auto file = impl_->files->chain().unreadable_file();
-    return file ? std::optional(file->explained()) : std::nullopt;
+    return file ? std::optional(file->name) : std::nullopt;
 }
 
 bool StateStore::wants_all_rows(std::uint64_t unwritten_bytes) const {
@@ -265,8 +266,8 @@ std::optional<StorageError> StateStore::Impl::move_to_files(const std::stop_toke
     const std::uint64_t needed = tables->bytes_used() / 16 * 17;
     if (const std::uint64_t room = files->folder().room(); room < needed) {
         if (std::exchange(has_told_of_room, true)) return std::nullopt;
-        return StorageError{"it moves once the volume has " +
-                            std::to_string(((needed - room) >> 20U) + 1) + " MiB more free"};
+        return StorageError{"the migration will start when the volume has " +
+                            std::to_string(((needed - room) >> 20U) + 1) + " MiB more free space"};
     }
     const auto state = tables->snapshot();
     auto error =

@@ -51,7 +51,7 @@ public:
         std::span<const statemachine::Row> rows, const statemachine::Globals& globals,
         const Between& between = [] {});
 
-    // What a merge or a snapshot has found wrong with a file of rows. From any thread.
+    // The name of a row file that a merge or a snapshot has found corrupt. From any thread.
     std::optional<std::string> damage() const;
     // There is such damage, and room to mend it by write_anew(), which also writes the
     // `unwritten_bytes`. From any thread.

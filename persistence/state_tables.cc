@@ -174,7 +174,7 @@ std::optional<StorageError> fault_in(const fs::path& place) {
 
 StorageError state_refusal(const fs::path& place, const DiskError& error) {
     if (error.code == MDB_NOTFOUND || error.code == MDB_INVALID || error.code == MDB_INCOMPATIBLE) {
-        return in(place, {"not a Gavel state: its tables are not ours"});
+        return in(place, {"not a Gavel state: its tables were not written by gaveld"});
     }
     return in(place, {explain(state_environment, error)});
 }
@@ -184,13 +184,13 @@ StorageError state_refusal(const fs::path& place, const DiskError& error) {
 Result<StateTables, StorageError> StateTables::open_to_read(const fs::path& place,
                                                             RoomWait& room_wait) {
     if (lacks_environment(place.parent_path(), place.filename().c_str())) {
-        return in(place, {"no state is here", true});
+        return in(place, {"no state found", true});
     }
     try {
         auto environment = lmdb::Environment::read_only(place.string(), state_tables_max);
         if (const auto error = fault_in(place)) return *error;
         Transaction transaction(environment, Transaction::Kind::read);
-        if (is_blank(transaction)) return in(place, {"no state is here", true});
+        if (is_blank(transaction)) return in(place, {"no state found", true});
         auto owner = read_owner(transaction);
         if (!owner) return in(place, owner.error());
         const Tables tables = open_tables(transaction, 0);
@@ -220,7 +220,8 @@ Result<StateTables, StorageError> StateTables::open(const fs::path& place, const
         const Tables tables = open_tables(transaction, 0);
         if (*owner != whose) {
             return in(place, {.what = "belongs to member '" + owner->name + "' of cluster " +
-                                      owner->cluster_id + ", but the log beside it does not",
+                                      owner->cluster_id +
+                                      ", but the log in the same data directory does not",
                               .is_of_another = true});
         }
         transaction.commit();
@@ -322,6 +323,7 @@ statemachine::FormatLevel StateTables::marked() const {
 }
 
 // The pages of a small commit are not worth it, and an open snapshot leaves it to a later one.
+// LMDB keeps the memory of its largest transaction, and only reopening the environment frees it.
 void StateTables::Impl::free_memory() {
     constexpr std::uint64_t kept_bytes_max = 16 << 20;
     const std::lock_guard guard(reopening);
@@ -436,8 +438,8 @@ Result<std::optional<Globals>, StorageError> StateTables::Impl::read_globals(
             return std::optional(std::move(*globals));
     }
     return StorageError{
-        "the state's globals are damaged: remove this member and let it join anew, "
-        "empty"};
+        "the state's metadata is corrupt; remove this member and rejoin it with an empty data "
+        "directory"};
 }
 
 std::optional<StorageError> StateTables::Impl::read_rows(const Transaction& transaction,
@@ -462,9 +464,10 @@ std::optional<StorageError> StateTables::Impl::read_rows(const Transaction& tran
         auto value = payload ? proto::decode_row(table, *payload)
                              : Result<RowValue>(make_error_code(boost::system::errc::bad_message));
         if (!value) {
-            return StorageError{"row " + std::to_string(position) + " of the state's table '" +
-                                row_tables[index].name +
-                                "' is damaged: remove this member and let it join anew, empty"};
+            return StorageError{
+                "row " + std::to_string(position) + " of the state table '" +
+                row_tables[index].name +
+                "' is corrupt; remove this member and rejoin it with an empty data directory"};
         }
         relay.add(Row{{table, std::string(item->key)}, std::move(*value)});
         search.show(*item);
@@ -522,7 +525,7 @@ Revision StateTables::replaced() const {
         // What it guards against is worse than a log with less in it.
         const auto globals = impl_->read_globals(transaction);
         if (globals && *globals) return (*globals)->applied;
-        throw DiskError{"read where the state came from", MDB_CORRUPTED};
+        throw DiskError{"read the state's applied slot", MDB_CORRUPTED};
     } catch (const DiskError& error) {
         end_process(state_environment, error);
     }
@@ -589,8 +592,8 @@ Result<StateReader::Piece, StorageError> StateTables::Reader::read(
                 if (held >= bytes) return piece;
                 const auto payload = store_.rows[i]->open(*transaction_, *item, room);
                 if (!payload) {
-                    return StorageError{std::string("a row of the state's table '") +
-                                        row_tables[i].name + "' is damaged"};
+                    return StorageError{std::string("a row of the state table '") +
+                                        row_tables[i].name + "' is corrupt"};
                 }
                 held += item->key.size() + payload->size();
                 piece.rows.push_back({{table, std::string(item->key)}, std::string(*payload)});

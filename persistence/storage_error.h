@@ -13,6 +13,7 @@ struct StorageError {
     bool is_too_new{};     // It may be sound, and a newer program can tell.
     bool is_final{};       // Another start with this program and these options would end alike.
     bool is_of_another{};  // It is sound, and belongs beside another member's log.
+    bool is_in_use{};      // Another gaveld has the directory open.
 };
 // What value() does with one, where a caller has no use for the error itself.
 [[noreturn]] void throw_exception_from_error(const StorageError& error,

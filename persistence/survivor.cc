@@ -36,19 +36,19 @@ struct LogRemains {
 
 StorageError refusal(const fs::path& folder, const DiskError& error) {
     if (error.code == MDB_NOTFOUND || error.code == MDB_INVALID || error.code == MDB_INCOMPATIBLE) {
-        return in(folder, {"not a Gavel data directory: its log is not one of ours"});
+        return in(folder, {"not a Gavel data directory: its log was not written by gaveld"});
     }
     return in(folder, {explain(log_name, error)});
 }
 
 Result<LogRemains, StorageError> open_log(const fs::path& folder) {
-    if (lacks_environment(folder, log_name)) return in(folder, {"no Gavel data is here", true});
+    if (lacks_environment(folder, log_name)) return in(folder, {"no Gavel data found", true});
     const fs::path place = folder / log_name;
     try {
         auto environment = lmdb::Environment::read_only(place.string(), tables_max);
         if (auto error = fault_of_file(place / "data.mdb")) return in(place, *error);
         Transaction transaction(environment, Transaction::Kind::read);
-        if (is_blank(transaction)) return in(folder, {"no Gavel data is here", true});
+        if (is_blank(transaction)) return in(folder, {"no Gavel data found", true});
         auto identity = read_owner(transaction);
         if (!identity) return in(folder, identity.error());
         const auto tables = LogTables::Handles::open(transaction, 0);
@@ -127,10 +127,10 @@ Result<Survivor, StorageError> Survivor::open(const fs::path& given) {
     if (!impl->log && (!impl->state || impl->log.error().is_too_new)) return impl->log.error();
     impl->identity = impl->log ? impl->log->identity : impl->state->owner();
     if (impl->log && impl->state && impl->state->owner() != impl->identity) {
-        impl->state =
-            in(folder, {"the state belongs to another member than the log beside it: to '" +
-                        impl->state->owner().name +
-                        "'; put it beside its own log, or into a directory by itself"});
+        impl->state = in(
+            folder, {"the state and the log belong to different members: the state belongs to '" +
+                     impl->state->owner().name +
+                     "'; move it next to its own log, or into a separate directory"});
     }
     // As a start would, before a damaged file.
     if (impl->log && impl->state) {
@@ -167,17 +167,17 @@ Result<Survivor::State, StorageError> Survivor::load_state(
         });
         if (!globals) return in(folder, globals.error());
         if (has_gone_back && !log && !has_data)
-            return in(folder, {"a file of the state is damaged, and those before it hold nothing"});
+            return in(folder, {"a state file is corrupt, and the older files contain no data"});
         state = {std::move(*globals), {store->replaced()}};
     } else if (!store.error().nothing_there) {
         return store.error();
     }
     const Slot applied{state.globals ? state.globals->applied : 0};
     if (log && applied < log->marks.cut) {
-        return in(folder,
-                  {"the state stands at slot " + std::to_string(applied.number) +
-                   ", but the log is cut up to slot " + std::to_string(log->marks.cut.number) +
-                   ": the state was lost or set back"});
+        return in(folder, {"the state is at slot " + std::to_string(applied.number) +
+                           ", but the log is truncated up to slot " +
+                           std::to_string(log->marks.cut.number) +
+                           ", so the state is missing or outdated"});
     }
     return state;
 }

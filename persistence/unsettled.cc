@@ -31,13 +31,15 @@ Result<Unsettled, StorageError> Unsettled::open(const std::filesystem::path& pla
     for (const auto& batch : *batches) {
         if (const auto direct = receipt_in(batch.payload)) {
             if (*direct <= marks.direct) continue;
-            return in(place, {"its tables lack a commit that its journal tells of: this member can "
-                              "no longer keep its word; remove it and let it join anew, empty"});
+            return in(
+                place,
+                {"the log's tables lack a transaction that its journal records, so this member may "
+                 "have lost votes; remove this member and rejoin it with an empty data directory"});
         }
         auto records = unpacked_records(batch.payload);
         if (!records) {
-            return in(place, {"its journal holds what no gaveld writes, in batch " +
-                              std::to_string(batch.number)});
+            return in(place,
+                      {"the journal has invalid content in batch " + std::to_string(batch.number)});
         }
         std::move(records->begin(), records->end(), std::back_inserter(all.records));
     }

@@ -15,5 +15,5 @@ target_compile_options(gavel-schemas PRIVATE -w)
 target_include_directories(gavel-schemas SYSTEM PUBLIC ${CMAKE_BINARY_DIR}/generated)
 target_link_libraries(gavel-schemas PUBLIC protobuf::libprotobuf)
 
-gavel_room(proto gavel-base gavel-paxos gavel-statemachine)
+gavel_room(proto gavel-base gavel-alarms gavel-paxos gavel-statemachine)
 gavel_room_private(proto gavel-schemas)

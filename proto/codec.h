@@ -37,6 +37,9 @@ std::string with_stamp(std::string_view entry, statemachine::TimeMs stamp, bool 
                        const std::optional<statemachine::Reading>& reading = {});
 
 std::string encode(const PeerMessage& message);
+// Encodes a message in the form that a program with that newest level can read.
+std::string encode_for(statemachine::FormatLevel receiver, const PeerMessage& message);
+// Accepts the forms of all levels.
 Result<PeerMessage> decode_peer_message(std::string_view bytes);
 std::string encode(const Hello& hello);
 Result<Hello> decode_hello(std::string_view bytes);

@@ -133,9 +133,9 @@ FormatLevel level_of(const Entry& entry) {
 }
 
 FormatLevel level_of(const PeerMessage& message) {
-    static_assert(std::variant_size_v<PeerMessage> == 12);
+    static_assert(std::variant_size_v<PeerMessage> == 13);
     static_assert(std::variant_size_v<paxos::Message> == 15);
-    static_assert(fields_of<MemberReport> == 7 && fields_of<Standing> == 4);
+    static_assert(fields_of<MemberReport> == 9 && fields_of<Standing> == 4);
     if (std::holds_alternative<Condition>(message)) return signature_level;
     const auto* ask = std::get_if<KeepAlive>(&message);
     const auto* answer = std::get_if<KeepAliveAnswer>(&message);

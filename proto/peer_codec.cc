@@ -2,10 +2,12 @@
 #include <type_traits>
 #include <utility>
 
+#include "alarms/catalogue.h"
 #include "base/complete.h"
 #include "proto/access_codec.h"
 #include "proto/ballot.h"
 #include "proto/codec.h"
+#include "proto/legacy/health_messages.h"
 #include "proto/peer.pb.h"
 #include "proto/row_order.h"
 #include "proto/shortcuts.h"
@@ -269,8 +271,33 @@ void put(const Standing& from, schema::PeerMessage& to) {
     for (const auto member : from.marked_too) message.add_marked_too(member);
 }
 
+void put(const Alarm& from, schema::Alarm& to) {
+    static_assert(fields_of<Alarm> == 4);
+    to.set_code(std::string(definition_of(from.code).name));
+    to.set_severity(static_cast<schema::Alarm::Severity>(from.severity));
+    to.set_member(from.member);
+    for (const auto& [name, content] : from.values) {
+        auto& added = *to.add_values();
+        added.set_name(name);
+        if (const auto* number = std::get_if<std::uint64_t>(&content)) {
+            added.set_number(*number);
+        } else {
+            added.set_text(std::get<std::string>(content));
+        }
+    }
+}
+
+void put(const BootstrapBase& from, schema::PeerMessage& to) {
+    static_assert(fields_of<BootstrapBase> == 4);
+    auto& message = *to.mutable_bootstrap_base();
+    message.set_is_decided(from.is_decided);
+    message.set_base(from.base);
+    message.set_client_address(from.client_address);
+    message.set_version(from.version);
+}
+
 void put(const Condition& from, schema::PeerMessage& to) {
-    static_assert(fields_of<Condition> == 9);
+    static_assert(fields_of<Condition> == 10);
     auto& message = *to.mutable_condition();
     message.set_ready(from.ready);
     message.set_leader(from.leader);
@@ -280,11 +307,12 @@ void put(const Condition& from, schema::PeerMessage& to) {
     message.set_log_bytes_max(from.log_bytes_max);
     message.set_state_bytes(from.state_bytes);
     message.set_state_bytes_max(from.state_bytes_max);
-    for (const auto& alarm : from.alarms) message.add_alarms(alarm);
+    for (const auto& alarm : from.alarms) put(alarm, *message.add_alarms());
+    for (const auto member : from.unreachable) message.add_unreachable(member);
 }
 
 void put(const MemberReport& from, schema::PeerMessage& to) {
-    static_assert(fields_of<MemberReport> == 7);
+    static_assert(fields_of<MemberReport> == 9);
     static_assert(fields_of<StateHash> == 2);
     auto& message = *to.mutable_member_report();
     message.set_applied(from.applied);
@@ -298,6 +326,8 @@ void put(const MemberReport& from, schema::PeerMessage& to) {
     message.set_durable(from.durable);
     message.set_lacks_room(from.lacks_room);
     message.set_spares_room(from.spares_room);
+    message.mutable_health()->set_volume(static_cast<schema::MemberHealth::Volume>(from.volume));
+    message.mutable_health()->set_needs_snapshot(from.needs_snapshot);
 }
 
 paxos::Slot slot(std::uint64_t number) { return {number}; }
@@ -551,8 +581,35 @@ Standing take(schema::Standing& from, Check& check) {
     return standing;
 }
 
+Alarm take(schema::Alarm& from, Check& check) {
+    static_assert(fields_of<Alarm> == 4);
+    const std::string name = check.text(from.mutable_code(), alarm_bytes_max);
+    const auto code = alarm_code_named(name);
+    Alarm alarm{.code = code.value_or(AlarmCode::unknown),
+                .severity = check.alternative<AlarmSeverity::critical>(from.severity()),
+                .member = check.member(from.member())};
+    check.that(from.values_size() <= static_cast<int>(alarm_values_max));
+    for (auto& each : *from.mutable_values()) {
+        check.known(each);
+        AlarmValue content = each.number();
+        if (each.value_case() == schema::AlarmValue::kText)
+            content = check.text(each.mutable_text(), alarm_bytes_max);
+        alarm.values.emplace(check.text(each.mutable_name(), alarm_bytes_max), std::move(content));
+    }
+    if (!code) alarm.values = {{"text", name}};  // A later version has added this alarm.
+    return alarm;
+}
+
+BootstrapBase take(schema::BootstrapBase& from, Check& check) {
+    static_assert(fields_of<BootstrapBase> == 4);
+    return {.is_decided = from.is_decided(),
+            .base = from.base(),
+            .client_address = check.text(from.mutable_client_address(), label_bytes_max),
+            .version = check.text(from.mutable_version(), label_bytes_max)};
+}
+
 Condition take(schema::Condition& from, Check& check) {
-    static_assert(fields_of<Condition> == 9);
+    static_assert(fields_of<Condition> == 10);
     Condition condition{.ready = from.ready(),
                         .leader = check.member(from.leader()),
                         .level = from.level(),
@@ -562,13 +619,18 @@ Condition take(schema::Condition& from, Check& check) {
                         .state_bytes = from.state_bytes(),
                         .state_bytes_max = from.state_bytes_max()};
     for (auto& alarm : *from.mutable_alarms())
-        condition.alarms.push_back(check.text(&alarm, alarm_bytes_max));
-    check.that(condition.alarms.size() <= told_alarms_max);
+        condition.alarms.push_back(take(check.known(alarm), check));
+    for (const auto member : from.unreachable())
+        condition.unreachable.push_back(check.member(member));
+    check.that(from.alarms_size() + from.alarm_texts_size() <= static_cast<int>(told_alarms_max));
+    for (auto& text : *from.mutable_alarm_texts())
+        read_alarm_text(check.text(&text, alarm_bytes_max), condition);
+    check.that(condition.unreachable.size() <= marked_too_max);
     return condition;
 }
 
-MemberReport take(schema::MemberReport& from, Check& check) {
-    static_assert(fields_of<MemberReport> == 7);
+PeerMessage take(schema::MemberReport& from, Check& check) {
+    static_assert(fields_of<MemberReport> == 9);
     static_assert(fields_of<StateHash> == 2);
     MemberReport report{
         .applied = from.applied(),
@@ -582,6 +644,9 @@ MemberReport take(schema::MemberReport& from, Check& check) {
         check.known(each);
         report.hashes.push_back({each.slot(), each.hash()});
     }
+    if (!from.has_health()) return read_report_without_health(std::move(report));
+    report.volume = check.alternative<VolumeState::unwritable>(check.known(from.health()).volume());
+    report.needs_snapshot = from.health().needs_snapshot();
     return report;
 }
 
@@ -645,6 +710,8 @@ PeerMessage take(schema::PeerMessage& from, Check& check) {
             return own(from.mutable_standing());
         case schema::PeerMessage::kCondition:
             return own(from.mutable_condition());
+        case schema::PeerMessage::kBootstrapBase:
+            return own(from.mutable_bootstrap_base());
         case schema::PeerMessage::MESSAGE_NOT_SET:
             break;
     }
@@ -707,6 +774,15 @@ Hello take(schema::Hello& from, Check& check) {
 std::string encode_by_schema(const PeerMessage& message) {
     Scratch<schema::PeerMessage> envelope;
     std::visit([&envelope](const auto& alternative) { put(alternative, *envelope); }, message);
+    return serialized(*envelope);
+}
+
+std::string encode_for(statemachine::FormatLevel receiver, const PeerMessage& message) {
+    if (receiver >= statemachine::typed_health_level || !has_legacy_form(message))
+        return encode(message);
+    Scratch<schema::PeerMessage> envelope;
+    std::visit([&envelope](const auto& alternative) { put(alternative, *envelope); }, message);
+    convert_to_legacy_form(message, *envelope);
     return serialized(*envelope);
 }
 

@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "alarms/alarm.h"
 #include "base/bytes.h"
 #include "paxos/messages.h"
 #include "proto/run.h"
@@ -82,6 +83,8 @@ struct StateHash {
 
 inline constexpr std::size_t state_hashes_max = 16;  // In one report.
 
+enum class VolumeState : std::uint8_t { roomy, short_of_room, unwritable };
+
 // What a member tells the others about itself, now and then: for GET /v1/members.
 struct MemberReport {
     std::uint64_t applied{};
@@ -91,7 +94,20 @@ struct MemberReport {
     std::uint64_t durable{};          // Its state on the disk is that of this slot or a later one.
     bool lacks_room{};                // In its log: it takes no values for now.
     bool spares_room{};               // Its state's disk has no room for more than there is.
+    VolumeState volume{};
+    bool needs_snapshot{};  // It may then be minutes behind, however few slots it lacks.
     bool operator==(const MemberReport&) const = default;
+};
+
+// An initial member proposes the slot at which a new cluster starts, or announces the decision
+// (core/founding.h).
+struct BootstrapBase {
+    bool is_decided{};
+    statemachine::Revision base{};
+    // A member of 0.1.0 takes this message for a MemberReport, and shows these two to its clients.
+    std::string client_address{};
+    std::string version{};
+    bool operator==(const BootstrapBase&) const = default;
 };
 
 inline constexpr std::size_t marked_too_max = 256;
@@ -108,7 +124,8 @@ struct Standing {
 };
 
 inline constexpr std::size_t told_alarms_max = 16;
-inline constexpr std::size_t alarm_bytes_max = 1'024;
+inline constexpr std::size_t alarm_values_max = 8;
+inline constexpr std::size_t alarm_bytes_max = 1'024;  // Of each name and each value.
 
 // What a member would tell the doctor, so that each member can tell how all are. Goes to programs
 // that know level 4, at whichever level the state is. Nothing is decided by it.
@@ -121,7 +138,10 @@ struct Condition {
     std::uint64_t log_bytes_max{};
     std::uint64_t state_bytes{};
     std::uint64_t state_bytes_max{};
-    std::vector<std::string> alarms{};  // UTF-8.
+    std::vector<Alarm> alarms{};  // At most told_alarms_max.
+    // The members that the sender does not reach, even if too briefly for an alarm. At most
+    // marked_too_max.
+    std::vector<statemachine::MemberNumber> unreachable{};
     bool operator==(const Condition&) const = default;
 };
 
@@ -157,9 +177,9 @@ inline constexpr std::size_t snapshot_chunk_bytes = 256 << 10;
 inline constexpr std::size_t snapshot_row_bytes_max = 6 << 20;
 inline constexpr std::size_t snapshot_globals_bytes_max = 1 << 20;
 
-using PeerMessage =
-    std::variant<paxos::Message, Forward, KeepAlive, KeepAliveAnswer, MemberReport, LeasesAsk,
-                 LeasesAnswer, SnapshotAsk, SnapshotChunk, HandOverAsk, Standing, Condition>;
+using PeerMessage = std::variant<paxos::Message, Forward, KeepAlive, KeepAliveAnswer, MemberReport,
+                                 LeasesAsk, LeasesAnswer, SnapshotAsk, SnapshotChunk, HandOverAsk,
+                                 Standing, Condition, BootstrapBase>;
 
 // The first frame in each direction of a connection between members. It keeps its form for ever.
 struct Hello {

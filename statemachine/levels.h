@@ -16,6 +16,7 @@ inline constexpr FormatLevel courtesy_level = 5;
 inline constexpr FormatLevel consul_level = 6;
 inline constexpr FormatLevel files_level = 7;
 inline constexpr FormatLevel sequence_level = 8;
+inline constexpr FormatLevel typed_health_level = 8;
 // This program executes all levels up to here.
 inline constexpr FormatLevel newest_level = 8;
 

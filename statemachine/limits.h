@@ -6,7 +6,7 @@
 namespace gavel::statemachine {
 
 // Bounds of the replicated state. A command that would pass one is refused, alike on every member:
-// these numbers are part of the format level, not options. docs/operating.md has the table.
+// these numbers are part of the format level, not options. docs/limits.md has the table.
 struct Limits {
     std::size_t sessions = 200'000;
     // Held locks, over all sessions; each holder counts. Past it nobody is granted a lock at once;

@@ -48,6 +48,7 @@ function(gavel_test_binary name glob)
 endfunction()
 
 set(json nlohmann_json::nlohmann_json)
+gavel_test_binary(unit-alarms unit/alarms/*.cc gavel-alarms)
 gavel_test_binary(unit-api unit/api/*.cc gavel-api gavel-proto ${json})
 gavel_test_binary(unit-base unit/base/*.cc gavel-base)
 gavel_test_binary(unit-bench unit/bench/*.cc gavel-load FULL *)

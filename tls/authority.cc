@@ -102,18 +102,19 @@ Result<std::string, ConfigError> read_host(const std::string& typed) {
     const std::size_t first = std::min(typed.find_first_not_of(" \t"), typed.size());
     std::string host = typed.substr(first, typed.find_last_not_of(" \t\r") + 1 - first);
     const bool has_brackets = host.starts_with('[') && host.ends_with(']');
-    if (host.find('\0') != std::string::npos) return ConfigError{"a host has a zero byte"};
+    if (host.find('\0') != std::string::npos) return ConfigError{"a host name contains a NUL byte"};
     if (const auto ip = as_ip(has_brackets ? host.substr(1, host.size() - 2) : host)) {
-        if (is_wildcard({.host = *ip})) return bad("is no address that anybody can dial");
+        if (is_wildcard({.host = *ip}))
+            return bad("is a wildcard address, which clients cannot connect to");
         return {boost::system::in_place_value, *ip};
     }
     if (parse_address(host) || host.find_first_of("/@") != std::string::npos) {
         // It is not quoted, because a URL may hold a password.
-        return ConfigError{"give the host alone, without scheme, user, port or path"};
+        return ConfigError{"specify only the host, without a scheme, user, port or path"};
     }
     if (host.ends_with('.')) host.pop_back();
     for (char& c : host) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    if (!is_dns_name(host)) return bad("is neither a DNS name in ASCII nor an IP address");
+    if (!is_dns_name(host)) return bad("is neither an ASCII DNS name nor an IP address");
     return {boost::system::in_place_value, host};
 }
 
@@ -139,7 +140,7 @@ Result<Certificate, ConfigError> Authority::sign(const Subject& subject, const K
     extend(made, certificate, NID_subject_key_identifier, "hash");
     extend(made, certificate, NID_authority_key_identifier, "keyid,issuer");
     if (serves) extend(made, certificate, NID_subject_alt_name, alternative_names(subject.hosts));
-    if (!seal(made, *this)) return ConfigError{"OpenSSL refuses to sign with its key"};
+    if (!seal(made, *this)) return ConfigError{"OpenSSL cannot sign with the CA's key"};
     int verdict = verdict_on(made, certificate, X509_PURPOSE_SSL_CLIENT);
     if (serves && verdict == X509_V_OK)
         verdict = verdict_on(made, certificate, X509_PURPOSE_SSL_SERVER);

@@ -96,18 +96,18 @@ Result<std::vector<Certificate>, ConfigError> Certificate::read_all(std::string_
         const std::string line = std::to_string(block.line);
         if (is_beside_the_point(block)) continue;
         if (block.label != "CERTIFICATE") {
-            return ConfigError{"has a block in line " + line +
-                               " that is no plain CERTIFICATE: convert it with openssl"};
+            return ConfigError{"has a block at line " + line +
+                               " that is not a plain CERTIFICATE; convert it with openssl"};
         }
         const auto& read = all.emplace_back(from_der(block.der, d2i_X509, X509_free));
         if (read.native() == nullptr || !is_sound(read.native())) {
-            return ConfigError{"has a damaged certificate in line " + line};
+            return ConfigError{"has a corrupt certificate at line " + line};
         }
     }
     if (!all.empty()) return all;
     return ConfigError{std::ranges::any_of(*blocks, &PemBlock::is_key)
-                           ? "holds a private key, and no certificate"
-                           : "holds no certificate in PEM"};
+                           ? "contains a private key but no certificate"
+                           : "contains no PEM certificate"};
 }
 
 Names Certificate::names() const {

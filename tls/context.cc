@@ -95,7 +95,7 @@ Result<std::shared_ptr<SSL_CTX>, ConfigError> make_context(Party other, const Pr
     if (trust != nullptr) ask_for_proof(context.get(), other, *trust);
     ERR_clear_error();
     if (proof != nullptr && !show(context.get(), *proof)) {
-        return ConfigError{"is refused by OpenSSL: " + reason_of(ERR_peek_error())};
+        return ConfigError{"is rejected by OpenSSL: " + reason_of(ERR_peek_error())};
     }
     return context;
 }
@@ -119,7 +119,7 @@ std::optional<ConfigError> try_to_serve(SSL_CTX* context) {
             return std::nullopt;
         }
     }
-    return ConfigError{"fails in a handshake: " + reason_of(ERR_peek_error())};
+    return ConfigError{"fails a test handshake: " + reason_of(ERR_peek_error())};
 }
 
 }  // namespace gavel::tls

@@ -26,7 +26,7 @@ ConfigError cannot_be_read() {
 Text read_regular_file(int descriptor) {
     struct stat status {};
     if (::fstat(descriptor, &status) != 0) return cannot_be_read();
-    if (!S_ISREG(status.st_mode)) return ConfigError{"is no regular file"};
+    if (!S_ISREG(status.st_mode)) return ConfigError{"is not a regular file"};
     std::string bytes;
     // UTF-16 takes twice the bytes, and read_pem() has the exact limit.
     for (std::array<char, 16'384> piece{}; bytes.size() <= 2 * pem_bytes_max + 2;) {
@@ -42,7 +42,7 @@ Text text_of_file(const File& file) {
     if (file.path.empty()) return {};
     // An error would print it, and it may be a key.
     if (holds_pem(file.path)) {
-        return ConfigError{file.option + ": give the name of a file, not its content"};
+        return ConfigError{file.option + ": expected the path of a file, not its content"};
     }
     // Opening a pipe would wait for its writer.
     const int descriptor = ::open(file.path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
@@ -91,14 +91,16 @@ Result<std::shared_ptr<const Proof>, ConfigError> Reading::proof() const {
     if (!key) return ConfigError{key.error().what + (is_apart ? "" : "; see " + setup_.key.option)};
     if (!chain->front().belongs_to(*key)) {
         const std::string its = is_apart ? "the key in " + setup_.key.path : "its key";
-        return trouble_with(setup_.certificate, "does not begin with a certificate of " + its);
+        return trouble_with(setup_.certificate,
+                            "does not begin with the certificate that matches " + its);
     }
     if (!key->suits_tls()) {
         return trouble_with(setup_.certificate,
-                            "has a key that is none of RSA, P-256, P-384, P-521 and EdDSA");
+                            "has an unsupported key type; use RSA, P-256, P-384, P-521 or EdDSA");
     }
     if (setup_.rules.party == Party::client && !chain->front().may_serve()) {
-        return trouble_with(setup_.certificate, "has a key usage that does not allow a server");
+        return trouble_with(setup_.certificate,
+                            "has a key usage that does not permit use by a server");
     }
     return std::make_shared<const Proof>(Proof{*chain, *key});
 }
@@ -113,10 +115,11 @@ Result<std::shared_ptr<const Trust>, ConfigError> Reading::trust() const {
     if (!authorities) return authorities.error();
     // A client may well trust one server's own certificate.
     if (!of_servers && !std::ranges::all_of(*authorities, &Certificate::is_authority)) {
-        return trouble_with(setup_.authorities, "holds a certificate that is not a CA's");
+        return trouble_with(setup_.authorities,
+                            "contains a certificate that is not a CA certificate");
     }
     if (!of_servers && std::ranges::any_of(*authorities, &Certificate::has_weak_key)) {
-        return trouble_with(setup_.authorities, "holds a CA whose key is too small");
+        return trouble_with(setup_.authorities, "contains a CA whose key is too small");
     }
     const auto revoked = lists();
     if (!revoked) return revoked.error();
@@ -131,7 +134,7 @@ Result<std::vector<RevocationList>, ConfigError> Reading::lists() const {
         const auto found = parse(*file, *text, &RevocationList::read_all);
         if (!found) return found.error();
         if (found->empty() && file == &setup_.revocations) {
-            return trouble_with(*file, "holds no revocation list in PEM");
+            return trouble_with(*file, "contains no PEM revocation list");
         }
         for (const RevocationList& list : *found) {
             all.push_back(list);

@@ -30,16 +30,17 @@ Result<Key, ConfigError> Key::read(std::string_view pem) {
     auto blocks = read_pem(pem);
     if (!blocks) return blocks.error();
     std::erase_if(*blocks, [](const PemBlock& block) { return !block.is_key(); });
-    if (blocks->empty()) return ConfigError{"holds no private key in PEM"};
-    if (blocks->size() > 1) return ConfigError{"holds more than one private key"};
+    if (blocks->empty()) return ConfigError{"contains no PEM private key"};
+    if (blocks->size() > 1) return ConfigError{"contains more than one private key"};
     const PemBlock& block = blocks->front();
     if (block.is_encrypted) {
-        return ConfigError{"holds a key with a passphrase: openssl pkey writes it without one"};
+        return ConfigError{
+            "contains a key with a passphrase; remove the passphrase with openssl pkey"};
     }
     const Key key(from_der(block.der, d2i_AutoPrivateKey, EVP_PKEY_free));
     if (key.native() == nullptr || !can_sign(key.native())) {
-        return ConfigError{"has a key in line " + std::to_string(block.line) +
-                           " that is damaged, or not made for TLS"};
+        return ConfigError{"has a key at line " + std::to_string(block.line) +
+                           " that is corrupt or unsuitable for TLS"};
     }
     return key;
 }

@@ -3,6 +3,8 @@
 #include <openssl/x509_vfy.h>
 
 #include <algorithm>
+#include <array>
+#include <ctime>
 #include <utility>
 
 #include "tls/context.h"
@@ -19,14 +21,30 @@ int worth_by_date(const Certificate& certificate, std::chrono::seconds grace) {
     return now > ends ? 1 : 2;
 }
 
+// Returns the certificate that makes the new chain worse than the old one by its dates, or null.
 // An old chain may carry an expired certificate that nobody needs.
-bool is_worse_by_date(const Proof& next, const Proof& old, std::chrono::seconds grace) {
+const Certificate* find_worse_by_date(const Proof& next, const Proof& old,
+                                      std::chrono::seconds grace) {
     const auto worth = [grace](const Certificate& each) { return worth_by_date(each, grace); };
-    const auto least = [&](const Chain& chain) {
-        return worth(std::ranges::min(chain, {}, worth));
-    };
-    return worth(next.chain.front()) < worth(old.chain.front()) ||
-           least(next.chain) < least(old.chain);
+    if (worth(next.chain.front()) < worth(old.chain.front())) return &next.chain.front();
+    const Certificate& worst = *std::ranges::min_element(next.chain, {}, worth);
+    return worth(worst) < worth(*std::ranges::min_element(old.chain, {}, worth)) ? &worst : nullptr;
+}
+
+std::string format_date(Date date) {
+    const std::time_t seconds = date.time_since_epoch().count();
+    std::tm fields{};
+    ::gmtime_r(&seconds, &fields);
+    std::array<char, 32> text{};
+    return {text.data(), std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%SZ", &fields)};
+}
+
+std::string describe_invalid_dates(const Certificate& certificate) {
+    const auto [begins, ends] = certificate.validity();
+    return "contains the certificate " + certificate.subject() + ", issued by " +
+           certificate.issuer() +
+           (date_now() < begins ? ", which is not valid until " + format_date(begins)
+                                : ", which expired at " + format_date(ends));
 }
 
 }  // namespace
@@ -57,7 +75,9 @@ std::shared_ptr<const Credentials> Keyring::credentials() const {
 
 Result<Certificate, Distrust> Keyring::judge(const Chain& chain, Trust::Dates dates) const {
     const auto trust = credentials()->trust;
-    if (!trust) return Distrust{X509_V_ERR_CERT_REJECTED, "is not asked for any more"};
+    if (!trust)
+        return Distrust{X509_V_ERR_CERT_REJECTED,
+                        "is no longer accepted, because no CA is configured"};
     const auto other = other_port_.lock();
     const auto there = other ? other->credentials()->trust : nullptr;
     const auto path = verdict_at(*trust, there.get(), chain, dates);
@@ -108,9 +128,10 @@ Result<std::shared_ptr<const Credentials>, ConfigError> Keyring::combine(const R
     if (new_proof) {
         const auto proof = reading.proof();
         if (!proof) return proof.error();
-        if (*proof && next.proof &&
-            is_worse_by_date(**proof, *next.proof, next.setup.rules.grace)) {
-            return trouble_with(wanted.certificate, "has expired, or is not valid yet");
+        if (*proof && next.proof) {
+            const auto* worse = find_worse_by_date(**proof, *next.proof, next.setup.rules.grace);
+            if (worse != nullptr)
+                return trouble_with(wanted.certificate, describe_invalid_dates(*worse));
         }
         next.proof = *proof;
         next.setup.certificate = wanted.certificate;

@@ -65,7 +65,7 @@ std::optional<std::string> from_base64(std::string_view written) {
 
 // `text` begins with the block's BEGIN line. It is moved behind the END line's dashes.
 Result<PemBlock, ConfigError> take_block(std::string_view& text, std::size_t line) {
-    const std::string place = " that begins in line " + std::to_string(line);
+    const std::string place = " that begins at line " + std::to_string(line);
     const std::size_t label_end = text.find(dashes, begin_mark.size());
     PemBlock block{.line = line};
     block.label = text.substr(begin_mark.size(), label_end - begin_mark.size());
@@ -81,7 +81,7 @@ Result<PemBlock, ConfigError> take_block(std::string_view& text, std::size_t lin
         block.label.starts_with("ENCRYPTED ") || body.find(",ENCRYPTED") != nowhere;
     if (block.is_encrypted) return block;
     auto der = from_base64(body);
-    if (!der) return ConfigError{"has damaged Base64 in the block" + place};
+    if (!der) return ConfigError{"has invalid Base64 in the block" + place};
     block.der = std::move(*der);
     return block;
 }
@@ -96,17 +96,17 @@ Result<std::vector<PemBlock>, ConfigError> read_pem(std::string_view text) {
         const std::size_t stray_end = between.find(end_mark);
         line += count_line_ends(between.substr(0, stray_end));
         if (stray_end != nowhere) {
-            return ConfigError{"has an END without a BEGIN in line " + std::to_string(line)};
+            return ConfigError{"has an END without a BEGIN at line " + std::to_string(line)};
         }
         if (const std::size_t body = find_body(between); body != nowhere) {
             const std::size_t its_line = line - count_line_ends(between.substr(body));
-            return ConfigError{"has Base64 without a sound BEGIN in line " +
+            return ConfigError{"has Base64 without a valid BEGIN at line " +
                                std::to_string(its_line)};
         }
         if (between.size() == text.size()) return blocks;
         if (!last_line_is_blank(between)) {
-            return ConfigError{"has text before the BEGIN in line " + std::to_string(line) +
-                               ": remove that text, or the whole block"};
+            return ConfigError{"has text before the BEGIN at line " + std::to_string(line) +
+                               "; remove that text or the whole block"};
         }
         text.remove_prefix(between.size());
         const std::string_view from_begin = text;
@@ -124,13 +124,13 @@ bool holds_pem(std::string_view bytes) {
 Result<std::string, ConfigError> pem_text_of(std::string_view bytes) {
     // DER begins with a sequence and its long length, which no text does.
     if (bytes.starts_with("\x30\x81") || bytes.starts_with("\x30\x82")) {
-        return ConfigError{"is DER or PKCS #12: convert it to PEM with openssl"};
+        return ConfigError{"is in DER or PKCS #12 format; convert it to PEM with openssl"};
     }
     if (holds_pem(bytes) && bytes.find('\0') != std::string_view::npos) {
-        return ConfigError{"mixes ASCII with UTF-16 or zero bytes: save it as UTF-8"};
+        return ConfigError{"mixes ASCII with UTF-16 or NUL bytes; save it as UTF-8"};
     }
     auto text = as_utf8(bytes);
-    if (!text) return ConfigError{"is no text in UTF-8 or UTF-16, so it is not PEM"};
+    if (!text) return ConfigError{"is not a PEM file: it is not UTF-8 or UTF-16 text"};
     return {boost::system::in_place_value, std::move(*text)};
 }
 

@@ -21,7 +21,7 @@ Result<std::vector<RevocationList>, ConfigError> RevocationList::read_all(std::s
         const RevocationList read(from_der(block.der, d2i_X509_CRL, X509_CRL_free));
         const ASN1_TIME* due = read.list_ ? X509_CRL_get0_nextUpdate(read.list_.get()) : nullptr;
         if (!read.list_ || (due != nullptr && ASN1_TIME_check(due) != 1)) {
-            return ConfigError{"has a damaged revocation list in line " +
+            return ConfigError{"has a corrupt revocation list at line " +
                                std::to_string(block.line)};
         }
         all.push_back(read);

@@ -33,16 +33,16 @@ const char* words_for_refusal(int reason) {
         case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
             return "it does not trust the CA of our certificate";
         case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
-            return "it says that our certificate or its CA has expired";
+            return "it reports that our certificate or its CA has expired";
         case SSL_R_SSLV3_ALERT_CERTIFICATE_REVOKED:
-            return "it says that our certificate is revoked";
+            return "it reports that our certificate is revoked";
         case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
-            return "it says that our certificate is not made for this use";
+            return "it reports that our certificate is not valid for this purpose";
         case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
         case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
-            return "it refuses our certificate";
+            return "it rejected our certificate";
         case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED:
-            return "it asks for a certificate";
+            return "it requires a client certificate";
         default:
             return nullptr;
     }
@@ -53,12 +53,13 @@ std::string words_for_failure(unsigned long error) {
     if (const char* refusal = words_for_refusal(reason)) return refusal;
     if (reason == SSL_R_WRONG_VERSION_NUMBER) return speaks_no_tls;
     if (reason == SSL_R_TLSV1_ALERT_NO_APPLICATION_PROTOCOL) {
-        return "it serves no HTTP, like the port for members (--peer-listen); clients use that of "
-               "--listen, by default 7400";
+        return "it does not serve HTTP and may be the peer port (--peer-listen); clients must use "
+               "the --listen port, 7400 by default";
     }
-    if (reason == SSL_R_NO_APPLICATION_PROTOCOL) return "it speaks HTTP, as a client does";
-    if (reason == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE) return "it shows no certificate";
-    return "TLS fails: " + reason_of(error);
+    if (reason == SSL_R_NO_APPLICATION_PROTOCOL)
+        return "it is an HTTP client connecting to the peer port";
+    if (reason == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE) return "it presented no certificate";
+    return "TLS error: " + reason_of(error);
 }
 
 }  // namespace

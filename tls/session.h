@@ -18,7 +18,7 @@
 namespace gavel::tls {
 
 inline constexpr std::size_t record_bytes_max = 16 << 10;
-inline constexpr const char* speaks_no_tls = "it speaks no TLS";  // One of Session::trouble().
+inline constexpr const char* speaks_no_tls = "it does not use TLS";  // One of Session::trouble().
 
 // TLS on one connected socket. No call waits: it tells what the socket has to be ready for.
 // Used by one thread.

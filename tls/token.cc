@@ -123,7 +123,7 @@ Result<std::string, ConfigError> read_token(int file, const std::string& called,
             return ConfigError{called +
                                " cannot be read: " + std::generic_category().message(errno)};
         filled += static_cast<std::size_t>(count);
-        if (filled == bytes.size()) return ConfigError{called + " is too long for a token"};
+        if (filled == bytes.size()) return ConfigError{called + " is too long to be a token"};
     } while (count > 0 && !is_one_line);
 
     std::string text = as_utf8(std::string_view(bytes).substr(0, filled)).value_or("?");
@@ -132,14 +132,14 @@ Result<std::string, ConfigError> read_token(int file, const std::string& called,
     if (text.empty()) return ConfigError{called + " is empty"};
     for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
     if (!proof_of(text))
-        return ConfigError{called + " holds something else than one token, gavel_ID_SECRET"};
+        return ConfigError{called + " must contain exactly one token of the form gavel_ID_SECRET"};
     return {boost::system::in_place_value, std::move(text)};
 }
 
 Result<std::string, ConfigError> read_token_file(const std::string& option,
                                                  const std::string& path) {
     if (without_secrets(path) != path)
-        return ConfigError{option + ": give the name of a file, not the token"};
+        return ConfigError{option + ": expected the path of a file, not the token itself"};
     const std::string called = path + " (" + option + ')';
     const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
     if (file < 0)

@@ -31,23 +31,23 @@ int forgive_within_grace(int is_good, X509_STORE_CTX* context) {
 }
 
 Distrust distrust_of(int code, int depth) {
-    const std::string of_authority = depth > 0 ? "comes from a CA that " : "";
+    const std::string of_authority = depth > 0 ? "is issued by a CA that " : "";
     switch (code) {
         case X509_V_ERR_CERT_HAS_EXPIRED:
             return {code, of_authority + "has expired"};
         case X509_V_ERR_CERT_NOT_YET_VALID:
-            return {code, of_authority + "is not valid yet"};
+            return {code, of_authority + "is not yet valid"};
         case X509_V_ERR_INVALID_PURPOSE:
-            return {code, of_authority + "is not made for this use"};
+            return {code, of_authority + "is not valid for this purpose"};
         case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
         case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
         case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
         case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
         case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
         case X509_V_ERR_CERT_SIGNATURE_FAILURE:
-            return {X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT, "comes from no CA that is trusted here"};
+            return {X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT, "is not issued by a trusted CA"};
         default:
-            return {code, std::string("is refused: ") + X509_verify_cert_error_string(code)};
+            return {code, std::string("is rejected: ") + X509_verify_cert_error_string(code)};
     }
 }
 
@@ -107,7 +107,7 @@ Result<Chain, Distrust> Trust::judge(const Chain& chain, Dates dates, const Trus
     if (!path) return path;
     const auto is_its = [&](const std::string& name) { return chain.front().has_name(name); };
     if (!rules_.names.empty() && std::ranges::none_of(rules_.names, is_its)) {
-        return Distrust{X509_V_ERR_CERT_REJECTED, "has none of the names that are listed here"};
+        return Distrust{X509_V_ERR_CERT_REJECTED, "has none of the allowed names"};
     }
     if (is_revoked(*path, other)) return revoked();
     return path;

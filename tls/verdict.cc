@@ -13,7 +13,7 @@ Result<Chain, Distrust> verdict_on_a_member(const Trust& members, const Trust& c
     if (!path || !members.rules().names.empty()) return path;
     if (std::ranges::find_first_of(*path, clients.authorities(), &Certificate::has_key_of) !=
         path->end()) {
-        return Distrust{X509_V_ERR_CERT_REJECTED, "comes from a CA of clients"};
+        return Distrust{X509_V_ERR_CERT_REJECTED, "is issued by a client CA"};
     }
     return path;
 }

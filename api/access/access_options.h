@@ -5,6 +5,8 @@
 #include <string_view>
 #include <vector>
 
+#include "alarms/alarm.h"
+
 namespace gavel::api {
 
 // One line of the audit. The texts live only as long as the call, and `target` may hold anything
@@ -32,7 +34,7 @@ struct AccessOptions {
     std::function<void(const AuditRecord&)> audit{};
     // True: what would be audited is refused.
     std::function<bool()> audit_stops_service{};
-    std::function<std::vector<std::string>()> alarms{};
+    std::function<std::vector<Alarm>()> alarms{};
 };
 
 }  // namespace gavel::api

@@ -40,24 +40,27 @@ Problem discreet(const Call& call, const statemachine::Outcome& outcome, Problem
         JsonWriter json;
         json.key("holders").open('[').close(']');
         if (!held->lock.empty()) json.text("lock", held->lock);
-        return hushed(problem, "another session has it, or comes first", ',' + json.take());
+        return hushed(problem, "another session holds the lock or is ahead in the queue",
+                      ',' + json.take());
     }
     if (std::holds_alternative<NotHolder>(outcome) && !may_read(call.name)) {
-        return hushed(problem, "session and token name no single holder of the lock");
+        return hushed(
+            problem,
+            "the session and fencing token do not identify exactly one holder of the lock");
     }
     if (std::holds_alternative<StaleToken>(outcome) && !may_read_its_locks()) {
-        return hushed(problem, "that token does not hold the lock");
+        return hushed(problem, "the fencing token does not belong to a current holder of the lock");
     }
     if (const auto* deadlock = std::get_if<Deadlock>(&outcome)) {
         const auto is_readable = [&](const Deadlock::Wait& wait) { return may_read(wait.lock); };
         if (std::ranges::all_of(deadlock->cycle, is_readable)) return problem;
-        return hushed(problem, "the session would wait for one that waits for it");
+        return hushed(problem, "the session would wait for another session that is waiting for it");
     }
     if (const auto* exceeded = std::get_if<QuotaExceeded>(&outcome)) {
         const bool may_see =
             rights != nullptr &&
             rights->allows_all(Realm::config, verb::read | verb::quota, exceeded->prefix);
-        if (!may_see) return hushed(problem, "a quota leaves no room for that");
+        if (!may_see) return hushed(problem, "the write would exceed a quota");
     }
     return problem;
 }

@@ -27,7 +27,7 @@ constexpr std::array<std::pair<std::string_view, std::uint64_t Allowance::*>, 5>
      {"streams", &Allowance::streams}}};
 
 Result<std::vector<JsonField>, Problem> elements_of(const JsonField& field, std::size_t most) {
-    if (field.kind != JsonField::Kind::array) return bad_field(field.name, "is not a list");
+    if (field.kind != JsonField::Kind::array) return bad_field(field.name, "must be an array");
     auto elements = parse_json_array(field.raw, most);
     if (!elements) return bad_field(field.name, elements.error().why);
     return *std::move(elements);
@@ -41,7 +41,7 @@ Result<std::vector<std::string>, Problem> texts_of(const JsonField& field, Check
     std::vector<std::string> texts;
     for (const JsonField& element : *elements) {
         if (element.kind != JsonField::Kind::text)
-            return bad_field(field.name, "is not a list of texts");
+            return bad_field(field.name, "must be an array of strings");
         std::string text = element.text;
         if (const auto unfit = check(text)) return bad_field(field.name, unfit->why);
         if (std::ranges::count(texts, text) == 0) texts.push_back(std::move(text));
@@ -56,13 +56,14 @@ std::optional<Unfit> check_certificate_name(std::string& name) {
     for (const std::string_view kind : {"uri:", "dns:", "cn:"}) {
         if (name.starts_with(kind) && name.size() > kind.size()) return std::nullopt;
     }
-    return Unfit{"a certificate is listed as uri:URI, dns:NAME or cn:NAME"};
+    return Unfit{"each entry must have the form uri:URI, dns:NAME or cn:NAME"};
 }
 
 std::optional<Unfit> check_rule_name(std::string_view name) {
     if (name.empty()) return std::nullopt;
     if (name.ends_with('*'))
-        return Unfit{R"(has no wildcards: "app/" covers all below app, and "" all)"};
+        return Unfit{
+            R"(wildcards are not supported; "app/" covers everything under app, and "" covers everything)"};
     if (auto unfit = check_prefix(name)) return unfit;
     return check_name(name.substr(0, name.size() - (name.ends_with('/') ? 1 : 0)));
 }
@@ -72,7 +73,7 @@ std::optional<Problem> add_verb(const JsonField& word, statemachine::Rule& rule)
     const statemachine::Verbs named =
         word.kind == JsonField::Kind::text ? verb_called(word.text) : 0;
     if ((named & possible) == 0) {
-        return bad_field("rules", "a verb of " + std::string(word_of(rule.realm)) + " is " +
+        return bad_field("rules", "a verb for " + std::string(word_of(rule.realm)) + " must be " +
                                       any_of_words(possible));
     }
     rule.verbs |= named;
@@ -82,7 +83,7 @@ std::optional<Problem> add_verb(const JsonField& word, statemachine::Rule& rule)
 Result<statemachine::Rule, Problem> parse_rule(const JsonField& element) {
     const Problem misshapen = bad_field(
         "rules",
-        R"(a rule is {"config": NAME, "allow": [VERB, …]}, the same with "locks", or {"members": VERB})");
+        R"(each rule must be {"config": NAME, "allow": [VERB, …]}, the same with "locks", or {"members": VERB})");
     const auto fields = parse_json_object(element.raw);
     if (!fields || fields->empty()) return misshapen;
     const bool begins_with_verbs = fields->front().name == "allow";
@@ -106,9 +107,10 @@ Result<statemachine::Rule, Problem> parse_rule(const JsonField& element) {
     for (const JsonField& word : *words) {
         if (auto problem = add_verb(word, rule)) return *std::move(problem);
     }
-    if (rule.verbs == 0) return bad_field("allow", "is empty");
+    if (rule.verbs == 0) return bad_field("allow", "must not be empty");
     if ((rule.verbs & statemachine::verb::backup) != 0 && !rule.name.empty()) {
-        return bad_field("allow", R"(a backup holds everything, so backup goes with "config": "")");
+        return bad_field("allow",
+                         R"(a backup contains all data, so the verb backup requires "config": "")");
     }
     return rule;
 }
@@ -116,19 +118,19 @@ Result<statemachine::Rule, Problem> parse_rule(const JsonField& element) {
 std::optional<Problem> read_allowance(const JsonField& field, Allowance& into) {
     static_assert(fields_of<Allowance> == allowance_fields.size());
     const auto bounds = parse_json_object(field.raw);
-    if (!bounds) return bad_field("limits", "is not an object");
+    if (!bounds) return bad_field("limits", "must be an object");
     for (const JsonField& bound : *bounds) {
         const auto* known = std::ranges::find_if(
             allowance_fields, [&](const auto& one) { return one.first == bound.name; });
         if (known == allowance_fields.end()) {
             return bad_field(
                 bound.name,
-                "there is no such limit; there are: rate sessions idempotency_keys waits streams");
+                "unknown limit; valid limits: rate, sessions, idempotency_keys, waits, streams");
         }
         const auto number = parse_number(bound.raw);
         if (!number || *number == 0 || *number > allowance_max) {
             return bad_field(bound.name,
-                             "is not a number from 1 to " + std::to_string(allowance_max));
+                             "must be an integer from 1 to " + std::to_string(allowance_max));
         }
         into.*known->second = *number;
     }
@@ -140,7 +142,8 @@ Result<std::vector<JsonField>, Problem> own_fields(const std::string& name, std:
     auto fields = parse_json_object(body);
     if (!fields) return Problem{ProblemCode::malformed_body, "the body " + fields.error().why};
     for (const JsonField& field : *fields) {
-        if (field.name == "name" && field.text != name) return bad_field("name", "is not " + name);
+        if (field.name == "name" && field.text != name)
+            return bad_field("name", "must match the name in the path, " + name);
     }
     std::erase_if(*fields, [](const JsonField& field) {
         return field.name == "name" || field.name == "revision";
@@ -158,7 +161,8 @@ std::optional<Unfit> check_access_name(std::string_view name) {
         return std::nullopt;
     }
     return Unfit{
-        "a name is 1 to 63 of a-z, 0-9, '-', '_' and '.', and begins with a letter or digit"};
+        "a name must have 1 to 63 characters from a-z, 0-9, '-', '_' and '.', and start with a "
+        "letter or digit"};
 }
 
 Result<statemachine::Policy, Problem> parse_policy(const std::string& name, std::string_view body) {
@@ -169,12 +173,12 @@ Result<statemachine::Policy, Problem> parse_policy(const std::string& name, std:
     for (const JsonField& field : *fields) {
         if (field.name == "operator") {
             if (field.kind != JsonField::Kind::boolean)
-                return bad_field("operator", "is not a boolean");
+                return bad_field("operator", "must be true or false");
             policy.is_operator = field.raw == "true";
             continue;
         }
         if (field.name != "rules")
-            return bad_field(field.name, "there is no such field; there are: rules operator");
+            return bad_field(field.name, "unknown field; valid fields: rules, operator");
         const auto elements = elements_of(field, statemachine::rules_per_policy_max);
         if (!elements) return elements.error();
         for (const JsonField& element : *elements) {
@@ -204,7 +208,7 @@ Result<statemachine::Identity, Problem> parse_identity(const std::string& name,
             (are_policies ? identity.policies : identity.certificates) = *std::move(texts);
         } else {
             return bad_field(field.name,
-                             "there is no such field; there are: policies certificates limits");
+                             "unknown field; valid fields: policies, certificates, limits");
         }
     }
     return identity;

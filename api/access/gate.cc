@@ -75,12 +75,13 @@ bool is_stream_or_poll(const Call& call, const Route& route) {
 Problem too_many(const statemachine::Identity& identity, std::uint64_t most, std::string_view of,
                  std::string_view limit) {
     return {ProblemCode::limit_reached,
-            identity.name + " may have " + std::to_string(most) + ' ' + std::string(of) +
-                " at one member; nothing was done",
+            identity.name + " is limited to " + std::to_string(most) + ' ' + std::string(of) +
+                " on each member; nothing was done",
             R"(,"limit":"identity_)" + std::string(limit) + '"'};
 }
 
 Problem too_fast(const statemachine::Identity& identity) {
+    // Released versions of `gavel import` match on "requests a second".
     return too_many(identity, identity.allowance.rate, "requests a second", "rate");
 }
 
@@ -135,7 +136,7 @@ void let_through(const CallPtr& call, const Route& route) {
     if (stops && !audited_as(*call).empty() && stops()) {
         // Its own line finds out when the audit can be written again.
         return refuse_caller(call, {ProblemCode::audit_failed,
-                                    "this member cannot write its audit; nothing was done"});
+                                    "this member cannot write to its audit log; nothing was done"});
     }
     handle(call, route);
 }
@@ -198,8 +199,9 @@ void admit(const CallPtr& call, const Route& route) {
     const Pass& pass = call->pass;
     const bool is_by_socket = pass.who.caller.by == statemachine::Caller::By::socket;
     if (!is_by_socket && pass.is_identified_by(statemachine::closed_book())) {
-        return respond(call, {ProblemCode::not_ready,
-                              "this member does not know yet who may do what; nothing was done"});
+        return respond(
+            call, {ProblemCode::not_ready,
+                   "this member has not loaded the access control state yet; nothing was done"});
     }
     const bool must_be_confirmed =
         pass.is_judged && !is_by_socket && route.right.way == RouteRight::Way::confirmed;

@@ -48,7 +48,8 @@ WireProofs proofs_for(const Request& request, const WireProofs& wire) {
     if (wire == WireProofs{} || is_of_another_site(request)) return {};
     // Whoever can change packets can make a page of this host that comes without TLS.
     const auto* origin = request.header("origin");
-    const bool is_plain_page = origin != nullptr && !origin->starts_with("https://");
+    const bool is_plain_page =
+        origin != nullptr && !with_lower_case_scheme(*origin).starts_with("https://");
     return wire.certificate != nullptr && is_plain_page ? WireProofs{} : wire;
 }
 
@@ -61,7 +62,8 @@ std::optional<Problem> objection_to_rights(const statemachine::Ptr<statemachine:
     }
     if (pass.still_fits && rights != pass.fitted && !pass.still_fits(*rights)) {
         return Problem{ProblemCode::rights_changed,
-                       "the caller may now see more or less of what it watches"};
+                       "the caller's permissions on the watched keys or locks have changed; start "
+                       "the watch again"};
     }
     return std::nullopt;
 }

@@ -23,23 +23,30 @@ std::pair<std::string_view, std::string> reason_of(const statemachine::Denied& d
     using Why = statemachine::Denied::Why;
     switch (denied.why) {
         case Why::no_right:
-            return {"no-right", who + " lacks " + missing_text(denied)};
+            return {"no-right", who + " lacks the permission " + missing_text(denied)};
         case Why::no_sessions:
             return {"no-sessions",
-                    who + " may not use sessions: that takes acquire on a lock or write on a key"};
+                    who +
+                        " is not allowed to use sessions, which requires the acquire permission on "
+                        "a lock or the write permission on a key"};
         case Why::not_owner:
-            return {"not-owner", "the session belongs to another identity than " + who};
+            return {"not-owner", "the session belongs to an identity other than " + who};
         case Why::not_at_socket:
             return {"not-at-socket",
-                    "root or the member's own user switches access control on, at the Unix socket"};
+                    "access control can be enabled only over a member's Unix socket, as root or as "
+                    "the user that runs gaveld. Start gaveld with --socket PATH, then use "
+                    "--endpoint unix:PATH"};
         case Why::not_invited:
             return {"not-invited",
-                    "the invitation is for another name, or another directory has used it"};
+                    "the join token was issued for a different member name, or another data "
+                    "directory has already used it"};
         case Why::not_operator:
         case Why::unproved:
             break;
     }
-    return {"not-operator", who + " is not an operator, and only operators may do that"};
+    return {
+        "not-operator",
+        who + " is not an administrator; this request requires a policy with \"operator\": true"};
 }
 
 }  // namespace
@@ -101,14 +108,15 @@ Problem problem_of(const statemachine::Denied& denied, std::string_view identity
     static_assert(fields_of<statemachine::Denied> == 5);
     using Why = statemachine::Denied::Why;
     if (denied.why == Why::unproved) {
-        return {.code = ProblemCode::unauthenticated,
-                .detail = "the token is wrong or has expired, or the proof was taken away",
-                .fields = "WWW-Authenticate: Bearer realm=\"gavel\", error=\"invalid_token\"\r\n"};
+        return {
+            .code = ProblemCode::unauthenticated,
+            .detail = "the access token is invalid or has expired, or the credential was revoked",
+            .fields = "WWW-Authenticate: Bearer realm=\"gavel\", error=\"invalid_token\"\r\n"};
     }
     auto [reason, detail] =
         reason_of(denied, identity.empty() ? "the caller" : std::string(identity));
     if (identity == statemachine::anonymous_name && denied.why != Why::not_at_socket) {
-        detail += "; no token or certificate of an identity came with the request";
+        detail += "; the request had no access token or certificate that belongs to an identity";
     }
     JsonWriter json;
     json.text("reason", reason);
@@ -131,31 +139,36 @@ Problem problem_of(const statemachine::AccessRefused& refused) {
     const std::string& name = refused.name;
     switch (refused.reason) {
         case Reason::off:
-            return because("off",
-                           "access control is off: run gavel access enable on a member's machine");
+            return because(
+                "off", "access control is disabled; run 'gavel access enable' on a member's host");
         case Reason::no_such_policy:
-            return {ProblemCode::policy_not_found, "there is no policy " + name};
+            return {ProblemCode::policy_not_found, "no such policy: " + name};
         case Reason::no_such_identity:
-            return {ProblemCode::identity_not_found, "there is no identity " + name};
+            return {ProblemCode::identity_not_found, "no such identity: " + name};
         case Reason::no_such_token:
-            return {ProblemCode::token_not_found, "no token has that id"};
+            return {ProblemCode::token_not_found, "no access token has this ID"};
         case Reason::policy_in_use:
-            return because("policy-in-use", "the identity " + name + " has that policy");
+            return because("policy-in-use", "the policy is in use by the identity " + name +
+                                                "; remove it from that identity first");
         case Reason::certificate_taken:
-            return because("certificate-taken", "the identity " + name + " lists that certificate");
+            return because("certificate-taken",
+                           "the certificate is already assigned to the identity " + name + "");
         case Reason::token_taken:
-            return because("token-taken", "another token has that id; ask again");
+            return because("token-taken",
+                           "the generated token ID is already in use; retry the request");
         case Reason::built_in:
             return because("built-in",
                            name == statemachine::anonymous_name
-                               ? "anonymous stays, has no token or certificate, and is no operator"
-                               : "the name socket stands for operators at the Unix socket");
+                               ? "the built-in identity 'anonymous' cannot be deleted, have access "
+                                 "tokens or certificates, or be an administrator"
+                               : "the name 'socket' is reserved for administrators who connect "
+                                 "over the Unix socket");
         case Reason::last_operator:
             break;
     }
     return because("last-operator",
-                   "no operator would be left with a certificate or a token that does not expire; "
-                   "make one first");
+                   "this change would leave no administrator with a certificate or a non-expiring "
+                   "access token; create one first");
 }
 
 }  // namespace gavel::api

@@ -26,8 +26,9 @@ public:
         if (wish_.index != 0) {
             bound->place = call_->services.waits.take();
             if (!bound->place)
-                return respond(call_,
-                               {ProblemCode::overloaded, "as many requests wait here as may"});
+                return respond(call_, {ProblemCode::overloaded,
+                                       "too many requests are waiting on this member; retry later "
+                                       "or use another member"});
             bound->end = after(wish_.wait, &HeldRead::on_time_up);
         }
         look({.is_stale = wish_.is_stale, .is_last = wish_.index == 0});

@@ -172,7 +172,7 @@ bool is_json_null(std::string_view json) { return without_blanks(json) == "null"
 std::optional<std::string> go_fault_of(std::string_view json, char bracket, std::string_view type) {
     json = without_blanks(json);
     if (json.empty()) return "EOF";
-    if (!is_json(json)) return is_cut_short(json) ? "unexpected EOF" : "the body is not JSON";
+    if (!is_json(json)) return is_cut_short(json) ? "unexpected EOF" : "the body is not valid JSON";
     if (json.front() == bracket || json == "null") return std::nullopt;
     return "json: cannot unmarshal " + std::string(kind_of(json)) + " into Go value of type " +
            std::string(type);

@@ -146,9 +146,8 @@ private:
 
     static Answering too_many() {
         return [](const CallPtr& call, const Done&) {
-            refuse(
-                call,
-                {400, "one answer holds at most 100000 keys and 32 MiB: ask for a longer prefix"});
+            refuse(call,
+                   {400, "the response would exceed 100000 keys or 32 MiB; use a longer prefix"});
         };
     }
 
@@ -190,7 +189,8 @@ void read_keys(const CallPtr& call) {
     const Wishes wishes(call->request.query());
     const bool is_tree = wishes.has("recurse") || wishes.has("keys");
     if (!is_tree && call->name.empty()) return refuse(call, {400, "Missing key name"});
-    if (!valid_utf8(separator_in(wishes))) return refuse(call, {400, "the separator is not UTF-8"});
+    if (!valid_utf8(separator_in(wishes)))
+        return refuse(call, {400, "the separator is not valid UTF-8"});
     if (const auto refusal = other_datacenter(*call)) return refuse(call, *refusal);
 
     if (is_tree) return answer_blocking(call, *wish, question_of_tree(call, wishes));

@@ -19,7 +19,7 @@ void greet(const CallPtr& call) { refuse(call, {200, "Consul Agent"}); }
 void refuse_acl(const CallPtr& call) { refuse(call, {401, "ACL support disabled"}); }
 
 void refuse_snapshot(const CallPtr& call) {
-    refuse(call, {400, "Gavel has no snapshots in Consul's format: use gavel backup"});
+    refuse(call, {400, "Gavel does not support Consul snapshots; use 'gavel backup'"});
 }
 
 // `called`: what the rest of the path is; empty for a path without one.
@@ -155,7 +155,7 @@ void dispatch(const CallPtr& call) {
     const Wishes wishes(request.query());
     if (!path || !path->starts_with('/') || !wishes.is_sound())
         return refuse(call, {400, "400 Bad Request"});
-    if (!valid_utf8(*path)) return refuse(call, {400, "the path is not UTF-8"});
+    if (!valid_utf8(*path)) return refuse(call, {400, "the path is not valid UTF-8"});
     if (!is_printable(*path)) return refuse(call, {400});
     if (const auto clean = cleaned(*path); clean != *path)
         return call->respond(moved_to(request, clean));
@@ -171,7 +171,8 @@ void dispatch(const CallPtr& call) {
         const bool filters = !wishes.value("filter").empty() || !wishes.value("node-meta").empty();
         if (filters && route.method == Method::get && !path->starts_with("/v1/kv/") &&
             !path->starts_with("/v1/session/"))
-            return refuse(call, {400, "Gavel has neither filter nor node-meta"});
+            return refuse(call,
+                          {400, "Gavel does not support the filter and node-meta parameters"});
         const auto index = parse_go_number(wishes.value("index"));
         call->asks_to_wait = route.method == Method::get && index && *index != 0;
         return admit(call, route);

@@ -20,7 +20,8 @@ GoObject registration_in(const Call& call) {
     const auto quotes = static_cast<std::size_t>(std::ranges::count(call.request.body, '"'));
     const bool fits = written_bytes(call.request.body) <= Agent::entry_bytes_max + 5 * quotes;
     GoObject body(fits ? std::string_view(call.request.body) : "{}", "struct", "");
-    if (!fits) body.fail("a registration has at most 8 KiB; <, > and & count six times");
+    if (!fits)
+        body.fail("a registration must not exceed 8 KiB (each <, > and & counts as 6 bytes)");
     return body;
 }
 
@@ -32,7 +33,7 @@ bool refuses_fault(const CallPtr& call, const GoObject& body) {
 
 void answer_registered(const CallPtr& call, bool had_room) {
     had_room ? call->respond({})
-             : refuse(call, {500, "a member keeps at most 256 services and 256 checks"});
+             : refuse(call, {500, "a member can store at most 256 services and 256 checks"});
 }
 
 bool is_check_status(std::string_view status) {
@@ -45,7 +46,7 @@ Agent::Check check_in(GoObject& given) {
                        .status = given.text("Status").value_or("critical"),
                        .notes = text_in(given, "Notes")};
     if (check.status.empty()) check.status = "critical";
-    if (!is_check_status(check.status)) given.fail("Status is passing, warning or critical");
+    if (!is_check_status(check.status)) given.fail("Status must be passing, warning or critical");
     for (const char* name : {"TTL", "Interval", "Timeout", "DeregisterCriticalServiceAfter",
                              "deregister_critical_service_after"}) {
         const JsonField* field = given.find(name);
@@ -73,7 +74,7 @@ Agent::Checks checks_of_service(GoObject& body, const std::string& id, const std
         return check_in(given).type.empty() && !given.fault();
     });
     constexpr std::size_t checks_max = 16;  // Each keeps the service's id and name.
-    if (texts.size() > checks_max) body.fail("a service has at most 16 checks");
+    if (texts.size() > checks_max) body.fail("a service can have at most 16 checks");
     Agent::Checks checks;
     for (std::size_t i = 0; i < std::min(texts.size(), checks_max); ++i) {
         GoObject given(texts[i], "structs.CheckType", "Check");
@@ -101,7 +102,7 @@ Agent::Service service_in(GoObject& body) {
     if (const auto meta = parse_json_object(body.object("Meta"))) {
         for (const JsonField& field : *meta) {
             if (field.kind != JsonField::Kind::text && field.kind != JsonField::Kind::null)
-                body.fail("the values of Meta are strings");
+                body.fail("the values of Meta must be strings");
             service.meta[field.name] = field.text;
         }
     }
@@ -164,7 +165,7 @@ void answer_of_agent(const CallPtr& call, Response (*render)(const Call&, const 
 }
 
 void report_check(const CallPtr& call, std::string status, std::string_view output) {
-    if (!valid_utf8(output)) return refuse(call, {400, "the note is not UTF-8"});
+    if (!valid_utf8(output)) return refuse(call, {400, "the note is not valid UTF-8"});
     constexpr std::size_t output_bytes_max = 1'024;
     output = output.substr(0, output_bytes_max);
     while (!valid_utf8(output)) output.remove_suffix(1);

@@ -31,7 +31,7 @@ nanoseconds lock_delay_in(GoObject& body) {
         double number = 0;
         const auto read = std::from_chars(field->raw.begin(), field->raw.end(), number);
         if (read.ec != std::errc{} || number < -1e9 || number > 9e18) {
-            body.fail("LockDelay is neither a duration nor a number of a fitting size");
+            body.fail("LockDelay must be a duration or a number within the valid range");
             return {};
         }
         delay = nanoseconds(static_cast<std::int64_t>(number));
@@ -102,7 +102,7 @@ Result<statemachine::OpenSession, Refusal> read_session(const Call& call, const 
                                     .lock_delay_ns = delay.count()};
     const auto checks = checks_in(body);
     if (std::max(command.name.size(), terms.ttl.size()) > statemachine::label_bytes_max)
-        body.fail("Name and TTL have at most 256 bytes each");
+        body.fail("Name and TTL must not exceed 256 bytes each");
     if (body.fault()) return Refusal{400, "Request decode failed: " + *body.fault()};
     if (auto refusal = other_datacenter(call)) return *std::move(refusal);
 

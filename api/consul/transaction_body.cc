@@ -59,7 +59,8 @@ std::optional<Refusal> add_operation(const Call& call, std::string_view json,
     outer.allow_only({"KV", "Node", "Service", "Check"});
     const auto of_keys = outer.object("KV");
     for (const char* other : {"Node", "Service", "Check"}) {
-        if (outer.find(other) != nullptr) outer.fail("Gavel has only operations of the kind KV");
+        if (outer.find(other) != nullptr)
+            outer.fail("Gavel supports only KV operations in transactions");
     }
     if (outer.fault()) return unparsed(*outer.fault());
     if (of_keys.empty()) return std::nullopt;

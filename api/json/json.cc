@@ -85,7 +85,7 @@ public:
         return take(']') && at_end();
     }
     std::string error() const {
-        return error_.empty() ? "is not JSON at byte " + std::to_string(at_) : error_;
+        return error_.empty() ? "is not valid JSON at byte " + std::to_string(at_) : error_;
     }
 
 private:
@@ -172,7 +172,7 @@ private:
         return twice == names.end() || duplicate(*twice);
     }
     bool duplicate(const std::string& name) {
-        error_ = "has the field \"" + name + "\" twice";
+        error_ = "contains the field \"" + name + "\" more than once";
         return false;
     }
 
@@ -359,19 +359,26 @@ JsonWriter& JsonWriter::raw(std::string_view json) {
 
 Result<std::vector<JsonField>, Unfit> parse_json_object(std::string_view text) {
     if (text.empty()) return Unfit{"is missing"};
-    if (!valid_utf8(text)) return Unfit{"is not UTF-8"};
+    if (!valid_utf8(text)) return Unfit{"is not valid UTF-8"};
     std::vector<JsonField> fields;
     Scanner scanner(text, object_levels_max, true);
-    if (!scanner.whole_object(fields)) return Unfit{scanner.error()};
-    return fields;
+    if (scanner.whole_object(fields)) return fields;
+    if (is_json(text)) {
+        const char first = text[text.find_first_not_of(" \t\r\n")];
+        if (first == '[') return Unfit{"must be a JSON object, not an array"};
+        if (first != '{') return Unfit{"must be a JSON object"};
+    }
+    return Unfit{scanner.error()};
 }
 
 Result<std::vector<JsonField>, Unfit> parse_json_array(std::string_view text, std::size_t most) {
-    if (!valid_utf8(text)) return Unfit{"is not UTF-8"};
+    if (!valid_utf8(text)) return Unfit{"is not valid UTF-8"};
     std::vector<JsonField> items;
     Scanner scanner(text, object_levels_max, true);
-    if (!scanner.whole_array(items, most)) return Unfit{scanner.error()};
-    return items;
+    if (scanner.whole_array(items, most)) return items;
+    if (is_json(text) && text[text.find_first_not_of(" \t\r\n")] != '[')
+        return Unfit{"must be a JSON array"};
+    return Unfit{scanner.error()};
 }
 
 bool is_json(std::string_view text) {

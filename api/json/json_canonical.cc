@@ -91,11 +91,11 @@ public:
         const auto [at, fresh] =
             open_.back()->get_ref<json::object_t&>().try_emplace(std::move(name));
         member_ = &at->second;
-        return fresh || is_unfit("has a member twice in one object");
+        return fresh || is_unfit("contains an object with a duplicate property");
     }
     // Of JSON, numbers alone may be more than there is a value for.
     bool parse_error(std::size_t, const std::string&, const json::exception&) {
-        return is_unfit("has a number out of range");
+        return is_unfit("contains a number that is out of range");
     }
 
     bool is_exact() const { return is_exact_; }
@@ -122,7 +122,7 @@ private:
     }
     bool begin(json empty) {
         if (open_.size() >= levels_max_) {
-            return is_unfit("has more than " + std::to_string(levels_max_) + " levels");
+            return is_unfit("is nested more than " + std::to_string(levels_max_) + " levels deep");
         }
         open_.push_back(&put(std::move(empty)));
         return true;
@@ -144,7 +144,7 @@ private:
 
 std::variant<json, Unfit> read_strictly(std::string_view text, std::size_t levels_max,
                                         bool* is_exact) {
-    if (!is_json(text)) return Unfit{"is not JSON"};
+    if (!is_json(text)) return Unfit{"is not valid JSON"};
     StrictReader reader(levels_max);
     json::sax_parse(text, &reader);
     if (is_exact != nullptr) *is_exact = reader.is_exact();

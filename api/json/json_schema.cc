@@ -79,15 +79,15 @@ public:
 
 private:
     [[noreturn]] static void refuse(const std::string& at, const std::string& why) {
-        throw Refusal{(at.empty() ? std::string("the schema") : "at '" + at + "' the schema") +
+        throw Refusal{(at.empty() ? std::string("the schema") : "the schema at '" + at + "'") +
                       ' ' + why};
     }
 
     void grow(std::size_t size) {
         size_ += size;
         if (size_ > JsonSchema::size_max) {
-            refuse("", "is too large: there are more than " + std::to_string(JsonSchema::size_max) +
-                           " schemas in it and steps of patterns");
+            refuse("", "is too large: it has more than " + std::to_string(JsonSchema::size_max) +
+                           " subschemas and pattern steps");
         }
     }
 
@@ -96,11 +96,13 @@ private:
         const auto& named = root_.at("$schema");
         std::string name = named.is_string() ? named.get<std::string>() : std::string();
         if (name.ends_with('#')) name.pop_back();
+        // The scheme stays case-sensitive here: members of 0.2.0 must be able to compile every
+        // stored schema.
         if (name.starts_with("https://")) name.erase(4, 1);
         if (name == "http://json-schema.org/draft-07/schema") {
             draft_ = Draft::seven;
         } else if (name != "http://json-schema.org/draft/2020-12/schema") {
-            refuse("", "names a $schema that is not known here; there are draft-07 and 2020-12");
+            refuse("", "has an unsupported $schema; the supported drafts are draft-07 and 2020-12");
         }
     }
 
@@ -116,7 +118,7 @@ private:
             node.constant = schema.get<bool>();
             return &node;
         }
-        if (!schema.is_object()) refuse(at, "is neither an object nor true or false");
+        if (!schema.is_object()) refuse(at, "must be an object or a boolean");
         for (const auto& [keyword, value] : schema.items()) {
             const std::string place = at + '/' + escaped(keyword);
             if (lists(annotations, keyword) || keyword.starts_with("x-")) continue;
@@ -124,7 +126,7 @@ private:
                 !read_value_keyword(node, keyword, value, place) &&
                 !read_array_keyword(node, schema, keyword, value, place, level) &&
                 !read_object_keyword(node, keyword, value, place, level)) {
-                refuse(place, "has a keyword that is not known here");
+                refuse(place, "uses an unsupported keyword");
             }
         }
         return is_plain(schema) ? share_last(schema) : &node;
@@ -161,11 +163,12 @@ private:
             return true;
         }
         if (keyword == "$schema" || keyword == "$id") {
-            if (&schema != &root_) refuse(at, "is named anew; $schema and $id stand at its root");
+            if (&schema != &root_)
+                refuse(at, "is not allowed: $schema and $id are supported only at the root");
             return true;
         }
         if (keyword == "$defs" || keyword == "definitions") {
-            if (!value.is_object()) refuse(at, "has no object here");
+            if (!value.is_object()) refuse(at, "must be an object");
             for (const auto& [name, each] : value.items()) {
                 compile_at(each, at + '/' + escaped(name), level + 1);
             }
@@ -198,10 +201,10 @@ private:
         } else if (keyword == "exclusiveMaximum") {
             made(node.of_number).below = number(value, at);
         } else if (keyword == "multipleOf") {
-            if (number(value, at) <= 0) refuse(at, "has no number above 0 here");
+            if (number(value, at) <= 0) refuse(at, "must be a number greater than 0");
             auto& multiple = made(made(node.of_number).multiple);
             multiple.of = decimal_of(value);
-            if (multiple.of.digits == 0) refuse(at, "has no number above 0 here");
+            if (multiple.of.digits == 0) refuse(at, "must be a number greater than 0");
             write_canonical(value, multiple.shown);
         } else if (keyword == "minLength") {
             made(node.of_text).length_min = count(value, at);
@@ -221,7 +224,7 @@ private:
             if (!value.is_array()) {
                 made(node.of_array).items = compile_at(value, at, level + 1);
             } else if (draft_ == Draft::twenty) {
-                refuse(at, "has a list here, which 2020-12 calls prefixItems");
+                refuse(at, "must not be an array in draft 2020-12; use prefixItems");
             } else {
                 schemas(value, at, level, made(node.of_array).prefix_items);
             }
@@ -239,7 +242,7 @@ private:
         } else if (keyword == "maxItems") {
             made(node.of_array).items_max = count(value, at);
         } else if (keyword == "uniqueItems") {
-            if (!value.is_boolean()) refuse(at, "has neither true nor false here");
+            if (!value.is_boolean()) refuse(at, "must be true or false");
             made(node.of_array).unique_items = value.get<bool>();
         } else if (keyword == "contains") {
             made(node.of_array).contains = compile_at(value, at, level + 1);
@@ -304,13 +307,13 @@ private:
 
     void refuse_of_other_draft(const std::string& keyword, const std::string& at) const {
         if (draft_ == Draft::twenty && lists(only_in_seven, keyword)) {
-            refuse(at, "has a keyword that 2020-12 has not: " +
+            refuse(at, "uses a keyword that draft 2020-12 does not define; " +
                            std::string(keyword == "dependencies"
-                                           ? "it has dependentRequired and dependentSchemas"
-                                           : "it has prefixItems and items"));
+                                           ? "use dependentRequired or dependentSchemas"
+                                           : "use prefixItems and items"));
         }
         if (draft_ == Draft::seven && lists(only_in_twenty, keyword)) {
-            refuse(at, "has a keyword that draft-07 has not");
+            refuse(at, "uses a keyword that draft-07 does not define");
         }
     }
 
@@ -320,7 +323,8 @@ private:
         for (const auto& [keyword, value] : schema.items()) {
             const bool harmless = keyword.starts_with('$') || keyword == "definitions" ||
                                   lists(annotations, keyword) || keyword.starts_with("x-");
-            if (!harmless) refuse(at, "has '" + keyword + "' beside it, which draft-07 ignores");
+            if (!harmless)
+                refuse(at, "has the sibling keyword '" + keyword + "', which draft-07 ignores");
         }
     }
 
@@ -328,19 +332,19 @@ private:
     void resolve(Node& node, const json& value, const std::string& at) {
         const std::string to = text(value, at);
         if (!to.starts_with('#') || (to.size() > 1 && to[1] != '/')) {
-            refuse(at, "refers to '" + to + "'; here a reference is # and a JSON pointer");
+            refuse(at, "refers to '" + to + "'; a reference must be # followed by a JSON pointer");
         }
         const std::string place = percent_decode(std::string_view(to).substr(1)).value_or("?");
         try {
             references_.push_back({&node, &root_.at(json::json_pointer(place)), place});
         } catch (const json::exception&) {
-            refuse(at, "refers to '" + to + "', and there is nothing");
+            refuse(at, "refers to '" + to + "', which does not exist");
         }
     }
 
     bool schemas(const json& value, const std::string& at, std::size_t level,
                  std::vector<Node::To>& into) {
-        if (!value.is_array() || value.empty()) refuse(at, "has no list of schemas here");
+        if (!value.is_array() || value.empty()) refuse(at, "must be a non-empty array of schemas");
         for (std::size_t i = 0; i < value.size(); ++i) {
             into.push_back(compile_at(value[i], at + '/' + std::to_string(i), level + 1));
         }
@@ -350,14 +354,14 @@ private:
     // In the order of their names.
     template <class Each>
     static void each_member(const json& value, const std::string& at, Each each) {
-        if (!value.is_object()) refuse(at, "has no object here");
+        if (!value.is_object()) refuse(at, "must be an object");
         for (const auto& [name, member] : value.items()) {
             each(name, member, at + '/' + escaped(name));
         }
     }
 
     static std::vector<std::string> allowed(const json& list, const std::string& at) {
-        if (!list.is_array()) refuse(at, "has no list here");
+        if (!list.is_array()) refuse(at, "must be an array");
         std::vector<std::string> all;
         all.reserve(list.size());
         for (const auto& each : list) write_canonical(each, all.emplace_back());
@@ -378,32 +382,32 @@ private:
                                              {"array", JsonType::array},
                                              {"object", JsonType::object}}};
         const json list = value.is_array() ? value : json::array({value});
-        if (list.empty()) refuse(at, "has no type here");
+        if (list.empty()) refuse(at, "must name at least one type");
         for (const auto& each : list) {
             const auto found =
                 std::ranges::find_if(names, [&](const Name& name) { return each == name.name; });
-            if (found == names.end()) refuse(at, "has a type that JSON has not");
+            if (found == names.end()) refuse(at, "names an unknown type");
             node.types = static_cast<std::uint8_t>(node.types | static_cast<unsigned>(found->type));
         }
     }
 
     static long double number(const json& value, const std::string& at) {
-        if (!value.is_number()) refuse(at, "has no number here");
+        if (!value.is_number()) refuse(at, "must be a number");
         return value.get<long double>();
     }
     static std::uint64_t count(const json& value, const std::string& at) {
         const long double given = number(value, at);
         if (given < 0 || given > 9007199254740991.0L || std::floor(given) != given) {
-            refuse(at, "has no whole number from 0 on here");
+            refuse(at, "must be a non-negative integer");
         }
         return static_cast<std::uint64_t>(given);
     }
     static std::string text(const json& value, const std::string& at) {
-        if (!value.is_string()) refuse(at, "has no text here");
+        if (!value.is_string()) refuse(at, "must be a string");
         return value.get<std::string>();
     }
     static std::vector<std::string> texts(const json& value, const std::string& at) {
-        if (!value.is_array()) refuse(at, "has no list here");
+        if (!value.is_array()) refuse(at, "must be an array");
         std::vector<std::string> all;
         for (const auto& each : value) all.push_back(text(each, at));
         return all;
@@ -421,7 +425,8 @@ private:
         const std::function<void(Node::To)> visit = [&](Node::To node) {
             const auto [at, fresh] = done.emplace(node, false);
             if (!fresh && at->second) return;
-            if (!fresh) refuse("", "refers in a circle to itself, without going down the value");
+            if (!fresh)
+                refuse("", "contains a circular reference that never descends into the value");
             for (const Node::To next : node->in_place()) visit(next);
             done[node] = true;
         };

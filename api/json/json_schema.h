@@ -25,7 +25,7 @@ struct Effort {
     }
     bool operator==(const Effort&) const = default;
 };
-inline constexpr std::string_view too_much_effort = "it takes too much to find out whether it fits";
+inline constexpr std::string_view too_much_effort = "is too expensive to validate";
 
 // A JSON Schema (draft-07 or 2020-12, as docs/http-api.md says), ready to judge values. A schema
 // and a value may both come from somebody who means ill: every step is counted, and a value that
@@ -39,7 +39,7 @@ public:
     // Why a value does not fit, and the place in it (RFC 6901).
     struct Reason {
         std::string pointer{};
-        std::string text{};
+        std::string text{};  // A predicate without a subject, such as "must be at most 3".
         bool operator==(const Reason&) const = default;
     };
 

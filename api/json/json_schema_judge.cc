@@ -93,8 +93,8 @@ private:
         explicit Deeper(Judge& judge) : judge_(judge) {
             if (++judge_.deep_ > deep_max)
                 throw EffortSpent{
-                    "the schema or the value goes too deep: more than 512 schemas within each "
-                    "other"};
+                    "cannot be validated: the schema or the value is too deep (more than 512 "
+                    "nested subschemas)"};
         }
         ~Deeper() { --judge_.deep_; }
         Deeper(const Deeper&) = delete;
@@ -112,7 +112,7 @@ private:
     bool fits(const Node& node, const json& value, bool tells) {
         const Deeper deeper(*this);
         spend(10);
-        if (node.constant) return *node.constant || no(tells, "is not allowed here");
+        if (node.constant) return *node.constant || no(tells, "is not allowed");
         bool good = fits_itself(node, value, tells);
         // With as many reasons as are told, or none to tell, the first is enough.
         const auto goes_on = [&] { return good || (tells && !has_told_all()); };
@@ -136,7 +136,7 @@ private:
 
     bool fits_itself(const Node& node, const json& value, bool tells) {
         if (node.types != 0 && (types_of(value) & node.types) == 0) {
-            return no(tells, [&] { return "is not " + names_of(node.types); });
+            return no(tells, [&] { return "must be of type " + names_of(node.types); });
         }
         if (!node.listed) return true;
         const auto& [one_of_these, only_this] = *node.listed;
@@ -144,7 +144,7 @@ private:
         const bool allowed =
             (!one_of_these || std::ranges::binary_search(*one_of_these, canonical)) &&
             (!only_this || *only_this == canonical);
-        return allowed || no(tells, "is none of the values allowed");
+        return allowed || no(tells, "must be one of the allowed values");
     }
 
     // Written once, however many ask. The value stays where it is.
@@ -162,21 +162,21 @@ private:
         const auto number = value.get<long double>();
         bool good = true;
         if (number < rules.minimum) {
-            good = no(tells, [&] { return "is less than " + shown(rules.minimum); });
+            good = no(tells, [&] { return "must be at least " + shown(rules.minimum); });
         }
         if (number > rules.maximum) {
-            good = no(tells, [&] { return "is more than " + shown(rules.maximum); });
+            good = no(tells, [&] { return "must be at most " + shown(rules.maximum); });
         }
         if (number <= rules.above) {
-            good = no(tells, [&] { return "is not more than " + shown(rules.above); });
+            good = no(tells, [&] { return "must be greater than " + shown(rules.above); });
         }
         if (number >= rules.below) {
-            good = no(tells, [&] { return "is not less than " + shown(rules.below); });
+            good = no(tells, [&] { return "must be less than " + shown(rules.below); });
         }
         if (rules.multiple) {
             spend(30);
             if (!is_multiple(decimal_of(value), rules.multiple->of)) {
-                good = no(tells, [&] { return "is no multiple of " + rules.multiple->shown; });
+                good = no(tells, [&] { return "must be a multiple of " + rules.multiple->shown; });
             }
         }
         return good;
@@ -188,16 +188,18 @@ private:
         if (rules.length_min > 0 || rules.length_max < text.size()) {
             const std::uint64_t length = count_characters(text);
             if (length < rules.length_min) {
-                good = no(tells,
-                          [&] { return "is shorter than " + std::to_string(rules.length_min); });
+                good = no(tells, [&] {
+                    return "must have a length of at least " + std::to_string(rules.length_min);
+                });
             }
             if (length > rules.length_max) {
-                good =
-                    no(tells, [&] { return "is longer than " + std::to_string(rules.length_max); });
+                good = no(tells, [&] {
+                    return "must have a length of at most " + std::to_string(rules.length_max);
+                });
             }
         }
         if (rules.pattern && !is_found(*rules.pattern, text)) {
-            good = no(tells, "does not match the pattern");
+            good = no(tells, "must match the pattern");
         }
         return good;
     }
@@ -213,12 +215,14 @@ private:
         const std::uint64_t size = value.size();
         bool good = true;
         if (size < rules.items_min) {
-            good = no(tells,
-                      [&] { return "has fewer items than " + std::to_string(rules.items_min); });
+            good = no(tells, [&] {
+                return "has too few items; the minimum is " + std::to_string(rules.items_min);
+            });
         }
         if (size > rules.items_max) {
-            good =
-                no(tells, [&] { return "has more items than " + std::to_string(rules.items_max); });
+            good = no(tells, [&] {
+                return "has too many items; the maximum is " + std::to_string(rules.items_max);
+            });
         }
         for (std::size_t i = 0; i < size && (good || (tells && !has_told_all())); ++i) {
             const bool in_prefix = i < rules.prefix_items.size();
@@ -236,9 +240,8 @@ private:
         for (std::size_t i = 0; i < value.size(); ++i) {
             spend(20);
             if (!seen.insert(canonical_of(value[i])).second) {
-                return no(tells, [&] {
-                    return "has an item twice, the second time at " + std::to_string(i);
-                });
+                return no(tells,
+                          [&] { return "has a duplicate item at index " + std::to_string(i); });
             }
         }
         return true;
@@ -247,9 +250,10 @@ private:
     bool contains_enough(const Node::OfArray& rules, const json& value, bool tells) {
         std::uint64_t count = 0;
         for (const auto& item : value) count += fits(*rules.contains, item, false) ? 1U : 0U;
-        if (count < rules.contains_min) return no(tells, "does not contain what it has to");
+        if (count < rules.contains_min)
+            return no(tells, "has too few items that match the 'contains' schema");
         const bool many = count > rules.contains_max;
-        return !many || no(tells, "contains too many of what it may");
+        return !many || no(tells, "has too many items that match the 'contains' schema");
     }
 
     bool fits_object(const Node::OfObject& rules, const json& value, bool tells) {
@@ -257,18 +261,21 @@ private:
         bool good = true;
         if (size < rules.members_min) {
             good = no(tells, [&] {
-                return "has fewer members than " + std::to_string(rules.members_min);
+                return "has too few properties; the minimum is " +
+                       std::to_string(rules.members_min);
             });
         }
         if (size > rules.members_max) {
-            good = no(tells,
-                      [&] { return "has more members than " + std::to_string(rules.members_max); });
+            good = no(tells, [&] {
+                return "has too many properties; the maximum is " +
+                       std::to_string(rules.members_max);
+            });
         }
         const auto goes_on = [&] { return good || (tells && !has_told_all()); };
         for (const auto& name : rules.required) {
             if (!goes_on()) break;
             if (!has(value, name)) {
-                good = no(tells, [&] { return "lacks the member '" + name + "'"; });
+                good = no(tells, [&] { return "is missing the required property '" + name + "'"; });
             }
         }
         for (const auto& [name, needed] : rules.required_with) {
@@ -293,7 +300,10 @@ private:
         bool good = true;
         for (const auto& other : needed) {
             if (has(value, other)) continue;
-            good = no(tells, [&] { return "has '" + name + "', and then lacks '" + other + "'"; });
+            good = no(tells, [&] {
+                return "has the property '" + name + "', which requires the property '" + other +
+                       "'";
+            });
             if (!tells || has_told_all()) break;
         }
         return good;
@@ -318,15 +328,14 @@ private:
         if (!known && rules.further_members != nullptr) {
             const auto only = rules.further_members->constant;
             if (only == false) {
-                good =
-                    no(tells, [&] { return "has a member that it may not have: " + quoted(name); });
+                good = no(tells,
+                          [&] { return "has a property that is not allowed: " + quoted(name); });
             } else {
                 good &= fits_at(*rules.further_members, member, {.name = &name}, tells);
             }
         }
         if (rules.member_names != nullptr && !fits(*rules.member_names, as_value(name), false)) {
-            good = no(tells,
-                      [&] { return "has a member whose name is not allowed: " + quoted(name); });
+            good = no(tells, [&] { return "has an invalid property name: " + quoted(name); });
         }
         return good;
     }
@@ -346,16 +355,18 @@ private:
         if (!rules.any_of.empty()) {
             const bool any = std::ranges::any_of(
                 rules.any_of, [&](Node::To to) { return fits(*to, value, false); });
-            if (!any) good = no(tells, "fits none of the schemas of anyOf");
+            if (!any) good = no(tells, "must match at least one schema in anyOf");
         }
         if (!rules.exactly_one_of.empty()) {
             const auto count = std::ranges::count_if(
                 rules.exactly_one_of, [&](Node::To to) { return fits(*to, value, false); });
-            if (count == 0) good = no(tells, "fits none of the schemas of oneOf");
-            if (count > 1) good = no(tells, "fits more than one of the schemas of oneOf");
+            if (count == 0)
+                good = no(tells, "must match exactly one schema in oneOf, but matches none");
+            if (count > 1)
+                good = no(tells, "must match exactly one schema in oneOf, but matches several");
         }
         if (rules.none_of != nullptr && fits(*rules.none_of, value, false)) {
-            good = no(tells, "fits what it must not fit");
+            good = no(tells, "must not match the schema in 'not'");
         }
         if (rules.condition != nullptr) {
             const Node::To then =

@@ -34,9 +34,9 @@ public:
 
     Result<Pattern, Unfit> compile() {
         if (text_.size() > Pattern::text_bytes_max) return Unfit{"is longer than 1024 bytes"};
-        if (!valid_utf8(text_)) return Unfit{"is not UTF-8"};
+        if (!valid_utf8(text_)) return Unfit{"is not valid UTF-8"};
         const Part whole = alternatives(0);
-        if (error_.empty() && at_ < text_.size()) fail("has a ')' too many");
+        if (error_.empty() && at_ < text_.size()) fail("has an unmatched ')'");
         if (!error_.empty()) return Unfit{error_};
         Pattern pattern;
         pattern.program_.reserve(whole.size + 1);
@@ -194,7 +194,9 @@ private:
             times.least = 0;
         } else if (take('{')) {
             if (!counted(times)) {
-                fail("has a '{' that begins no {N}, {N,} or {N,M}; a brace itself is \\{");
+                fail(
+                    "has a '{' that does not start {N}, {N,} or {N,M}; write \\{ for a literal "
+                    "brace");
                 return {};
             }
         } else {
@@ -202,7 +204,7 @@ private:
         }
         take('?');  // As few as possible: it is found all the same.
         if (!done() && (text_[at_] == '*' || text_[at_] == '+' || text_[at_] == '?')) {
-            fail("has two quantifiers in a row");
+            fail("has two consecutive quantifiers");
         }
         return repeated(std::move(body), times);
     }
@@ -250,22 +252,24 @@ private:
         }
         const char32_t c = next_code_point(text_, at_);
         if (c == '*' || c == '+' || c == '?' || c == '{') {
-            fail("has a quantifier with nothing before it");
+            fail("has a quantifier with nothing to repeat");
         }
         return one(Kind::take, set_of({.ranges = {{c, c}}}));
     }
 
     Part group(unsigned depth) {
         if (depth >= groups_deep_max) {
-            fail("has more than 64 groups in one another");
+            fail("nests groups more than 64 levels deep");
             return {};
         }
         if (take('?') && !take(':')) {
-            fail("looks ahead or behind, or names a group; of groups there are (…) and (?:…)");
+            fail(
+                "uses a lookahead, a lookbehind or a named group; only (…) and (?:…) are "
+                "supported");
             return {};
         }
         Part part = alternatives(depth + 1);
-        if (!take(')')) fail("has a '(' without its ')'");
+        if (!take(')')) fail("has an unmatched '('");
         return part;
     }
 
@@ -292,7 +296,7 @@ private:
         Pattern::Set set{.ranges = {}, .negated = take('^')};
         while (!take(']')) {
             if (done()) {
-                fail("has a '[' without its ']'");
+                fail("has an unmatched '['");
                 return set;
             }
             const auto low = member();
@@ -311,7 +315,7 @@ private:
             if (high.ranges.size() != 1 || high.negated ||
                 high.ranges[0].first != high.ranges[0].second ||
                 high.ranges[0].first < low.ranges[0].first) {
-                fail("has a range in a class that goes backwards or has no end");
+                fail("has a reversed or incomplete range in a character class");
                 return set;
             }
             set.ranges.emplace_back(low.ranges[0].first, high.ranges[0].first);
@@ -384,8 +388,8 @@ private:
         }
         if (is_word(c) || c > 0x7E) {
             fail(
-                "has an escape that is not known here; there are \\d \\w \\s \\b, their opposites, "
-                "\\t \\n \\r \\f \\v \\xHH \\uHHHH, and marks as themselves");
+                "has an unsupported escape; the supported escapes are \\d \\w \\s \\b, their "
+                "negations, \\t \\n \\r \\f \\v \\xHH \\uHHHH, and escaped punctuation");
         }
         return just(c);
     }
@@ -407,7 +411,9 @@ private:
         for (int i = 0; i < digits; ++i) {
             const auto digit = done() ? std::nullopt : parse_hex(text_.substr(at_++, 1));
             if (!digit) {
-                fail("has \\x without two or \\u without four hexadecimal digits");
+                fail(
+                    "has an incomplete escape: \\x requires two hexadecimal digits and \\u "
+                    "requires four");
                 return 0;
             }
             value = value << 4U | static_cast<char32_t>(*digit);

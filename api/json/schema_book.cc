@@ -26,7 +26,8 @@ std::vector<JsonSchema::Reason> SchemaBook::judge(const JsonSchema& schema,
                                                   std::string_view content_type,
                                                   std::string_view value, Effort& effort) {
     if (!is_json_type(content_type)) {
-        return {{"", "is of type '" + std::string(content_type) + "', which is not JSON"}};
+        return {
+            {"", "has the content type '" + std::string(content_type) + "', which is not JSON"}};
     }
     return schema.judge(value, effort);
 }
@@ -49,7 +50,7 @@ SchemaBook::Verdict SchemaBook::judge(const Gateway::Schemas& schemas, std::stri
         verdict.reasons = judge(*ready->schema, content_type, value, effort);
         ready->last_effort = before - effort.left;
     } else {
-        verdict.reasons = {{"", "cannot be judged: " + ready->schema.error().why}};
+        verdict.reasons = {{"", "cannot be validated: " + ready->schema.error().why}};
     }
     return verdict;
 }

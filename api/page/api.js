@@ -12,7 +12,7 @@ export const writeMs = 15000;  // A member gives up after ten seconds.
 export class Problem extends Error {
     /** @param {{status?: number, code?: string, detail?: string, title?: string, violations?: {pointer: string, reason: string}[], revision?: number, retained_ms?: number}} body */
     constructor({status = 0, code = 'no-answer', detail, title, violations = [], revision = 0, retained_ms: retainedMs = 0}) {
-        super(detail || title || `${location.host} does not answer`);
+        super(detail || title || `${location.host} is not responding`);
         this.status = status;
         this.code = code;
         this.violations = violations;
@@ -66,7 +66,7 @@ export const author = kept(() => localStorage, 'gavel-author');
 export function pathOf(resource, name) {
     // The browser would resolve them, and ask for something else.
     if (name.split('/').some((part) => part === '.' || part === '..')) {
-        throw new Problem({status: 400, code: 'bad-name', detail: 'no name has a part that is . or ..'});
+        throw new Problem({status: 400, code: 'bad-name', detail: 'a name must not contain a . or .. segment'});
     }
     return `${resource}/${escaped(name)}`;
 }
@@ -86,7 +86,7 @@ export async function ask(path, parameters, request) {
     sequencer.observe(revision);
     if (answer.ok) return answer;
     // What is no problem of the API comes from a proxy.
-    const told = await answer.json().catch(() => ({detail: `the answer is HTTP ${answer.status}`}));
+    const told = await answer.json().catch(() => ({detail: `the server returned HTTP ${answer.status}`}));
     throw new Problem({...told, status: answer.status, revision});
 }
 

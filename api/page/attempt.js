@@ -72,13 +72,13 @@ export class Attempt {
     explanation() {
         const problem = this.problem;
         if (!problem) return null;
-        if (this.isUnsure && this.firstToken !== token.get()) return h('p', null, 'It may have been written with the earlier token. Look at how it is now.');
-        if (problem.code === expired) return h('p', null, 'It may have been written, but the cluster no longer remembers. Check the current state.');
-        if (this.isUnsure) return h('p', null, 'No answer came, and it may have been written. Press again: it is never written twice.');
+        if (this.isUnsure && this.firstToken !== token.get()) return h('p', null, 'The change may have been applied with the previous access token. Check the current state.');
+        if (problem.code === expired) return h('p', null, 'The change may have been applied, but the cluster no longer has its result. Check the current state.');
+        if (this.isUnsure) return h('p', null, 'No response was received, so the change may have been applied. It is safe to retry: it is applied at most once.');
         /** @type {Record<string, string>} */
-        const own = {'no-leader': noLeader, 'precondition-failed': 'Somebody else was faster.'};
-        const why = own[problem.code] ?? problem.inWords.replace(/; nothing was done\.$/, '.');
-        return [h('p', null, `${why} Nothing was written.`), problem.violations.length > 0 && h('ul', null,
+        const own = {'no-leader': noLeader, 'precondition-failed': 'Another client made a conflicting change.'};
+        const why = own[problem.code] ?? problem.inWords;
+        return [h('p', null, `The change was not applied. ${why}`), problem.violations.length > 0 && h('ul', null,
             problem.violations.map((each) => h('li', null, h('code', null, each.pointer || 'The value'), ` ${each.reason}`)))];
     }
 }

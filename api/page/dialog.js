@@ -29,7 +29,7 @@ async function submit() {
     const words = await running;
     if (words && form === mine) dialog.close();
     if (words) done(words);
-    else if (form !== mine) done([mine.act.title, ' ', mine.attempt.mayBeWritten ? 'No answer came, and it may have been written.' : 'Nothing was written.']);
+    else if (form !== mine) done([mine.act.title, ' ', mine.attempt.mayBeWritten ? 'No response was received, so the change may have been applied.' : 'The change was not applied.']);
     else redraw();
 }
 
@@ -38,7 +38,7 @@ export function drawDialog(data) {
     if (!form) return;
     const {act, attempt, reason} = form;
     // Whoever does not know the end of his own act must be able to ask again, though things have changed.
-    const hindrance = attempt.isBusy ? '' : whyNoWrites() || (attempt.isUnsure ? '' : data ? act.outdated(data) : 'It cannot be read any more.');
+    const hindrance = attempt.isBusy ? '' : whyNoWrites() || (attempt.isUnsure ? '' : data ? act.outdated(data) : 'The current state could not be loaded.');
     const onsubmit = (/** @type {Event} */ event) => {
         event.preventDefault();
         submit();
@@ -47,9 +47,9 @@ export function drawDialog(data) {
         h('h2', {id: 'dialog-title'}, act.title),
         h('ul', {class: 'effects'}, act.effects.filter(Boolean).map((each) => h('li', null, each instanceof Node ? each.cloneNode(true) : each))),
         noteInputs(form, Boolean(act.needsReason), attempt.isFixed),
-        h('div', {class: 'same'}, h('span', {class: 'quiet'}, 'The same in a terminal'), command(act.same(reason))),
+        h('div', {class: 'same'}, h('span', {class: 'quiet'}, 'Equivalent command'), command(act.same(reason))),
         h('p', {class: 'acts'},
-            h('button', {type: 'button', onclick: () => dialog.close()}, attempt.isFixed ? 'Close' : 'Leave it as it is'),
+            h('button', {type: 'button', onclick: () => dialog.close()}, attempt.isFixed ? 'Close' : 'Cancel'),
             h('button', {class: 'danger', disabled: Boolean(hindrance), 'aria-busy': attempt.isBusy && 'true', onclick: ignoreDoubleClick}, act.button)),
         h('div', {class: 'error', role: 'alert'}, attempt.explanation(), hindrance && h('p', null, hindrance))));
 }

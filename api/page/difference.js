@@ -32,7 +32,7 @@ function marked(text, other) {
 
 /** @param {string} before @param {string} after */
 function drawn(before, after) {
-    if (before === after) return h('p', {class: 'quiet'}, 'Nothing differs.');
+    if (before === after) return h('p', {class: 'quiet'}, 'No differences.');
     // A CR is shown unless all lines of both end with CR LF.
     const end = /(^|[^\r])\n/.test(before) || /(^|[^\r])\n/.test(after) ? '\n' : '\r\n';
     const lines = compare(before.split(end), after.split(end));
@@ -41,9 +41,9 @@ function drawn(before, after) {
     /** @param {string} kind @param {string} sign @param {string} word @param {ReturnType<typeof marked>} text */
     const row = (kind, sign, word, text) => h('span', {class: kind}, h('span', {class: 'sign', 'aria-hidden': 'true'}, sign), h('span', {class: 'unseen'}, word), text, '\n');
     return h('pre', {class: 'diff', tabindex: 0}, lines.flatMap(([sign, text], i) => {
-        if (!isNear[i]) return i === 0 || isNear[i - 1] ? [row('left-out', '…', 'equal lines', '')] : [];
+        if (!isNear[i]) return i === 0 || isNear[i - 1] ? [row('left-out', '…', 'unchanged lines', '')] : [];
         if (sign === ' ') return [row('', ' ', '', text)];
-        return [sign === '-' ? row('was', '−', 'was: ', marked(text, pairs.get(i))) : row('becomes', '+', 'becomes: ', marked(text, pairs.get(i)))];
+        return [sign === '-' ? row('was', '−', 'removed: ', marked(text, pairs.get(i))) : row('becomes', '+', 'added: ', marked(text, pairs.get(i)))];
     }));
 }
 

@@ -58,20 +58,20 @@ async function put(draft, text) {
     if (version === null) {
         const isInSight = [...document.forms].some((form) => form.dataset.key === `looking ${base.key}`);
         if (isInSight) return void redraw();
-        return void done([name(base.key), attempt.mayBeWritten ? ': no answer came, and it may have been written. ' : ' was not written. ', h('a', {href: to('config', base.key)}, 'Back to what you wrote')]);
+        return void done([name(base.key), attempt.mayBeWritten ? ': no response was received, so it may have been saved. ' : ' was not saved. ', h('a', {href: to('config', base.key)}, 'Return to your draft')]);
     }
     drafts.delete(base.key);
-    done([name(base.key), ` was put as version ${version}. `, h('a', {href: to('config', base.key, {at: base.revision})}, `Back to version ${base.version}`)]);
+    done([name(base.key), ` was saved as version ${version}. `, h('a', {href: to('config', base.key, {at: base.revision})}, `View version ${base.version}`)]);
 }
 
 /** @param {Draft} draft @param {Value | null} present */
 function meanwhile(draft, present) {
-    if (!present) return h('p', {class: 'notice', role: 'alert'}, 'The key was deleted meanwhile. What you wrote is kept here, and cannot be put.');
-    const news = [h('bdi', null, present.author || 'Somebody'), ` has changed it meanwhile, to version ${present.version}. What you wrote is kept.`];
-    if (!isPlain(present) || present.session) return h('p', {class: 'notice', role: 'alert'}, news, ' That version cannot be changed here.');
+    if (!present) return h('p', {class: 'notice', role: 'alert'}, 'The key was deleted while you were editing. Your draft is kept here, but cannot be saved.');
+    const news = [h('bdi', null, present.author || 'Another client'), ` saved version ${present.version} while you were editing. Your draft is kept.`];
+    if (!isPlain(present) || present.session) return h('p', {class: 'notice', role: 'alert'}, news, ' That version cannot be edited in the web UI.');
     const onclick = () => look(Object.assign(draft, {base: present}));
     return h('div', {class: 'notice'}, h('p', {role: 'alert'}, news), difference(draft.base.text, present.text),
-        h('p', null, h('button', {type: 'button', class: 'plain', onclick}, `See yours against version ${present.version}`)));
+        h('p', null, h('button', {type: 'button', class: 'plain', onclick}, `Compare with version ${present.version}`)));
 }
 
 /** @param {Draft} draft */
@@ -80,8 +80,8 @@ function writing(draft) {
         id: 'text', spellcheck: 'false', autocapitalize: 'off', rows: Math.min(24, Math.max(8, draft.base.text.split('\n').length + 1)),
         oninput: (/** @type {{target: HTMLTextAreaElement}} */ {target}) => { draft.typed = target.value; }});
     area.textContent = draft.typed;
-    return h('div', {'data-key': `writing ${draft.base.key}`}, h('label', {for: 'text'}, `Version ${draft.base.version + 1}, as you want it`), area,
-        h('p', {class: 'acts'}, h('button', {onclick: () => giveUp(draft)}, 'Give up'), h('button', {class: 'main', onclick: () => look(draft)}, 'See what changes')));
+    return h('div', {'data-key': `writing ${draft.base.key}`}, h('label', {for: 'text'}, `New value (version ${draft.base.version + 1})`), area,
+        h('p', {class: 'acts'}, h('button', {onclick: () => giveUp(draft)}, 'Discard'), h('button', {class: 'main', onclick: () => look(draft)}, 'Review changes')));
 }
 
 /** @param {Draft} draft @param {string} text @param {boolean} isOutdated */
@@ -97,11 +97,11 @@ function looking(draft, text, isOutdated) {
     };
     const hindrance = attempt.isBusy ? '' : whyNoWrites();
     return h('form', {'data-key': `looking ${base.key}`, onsubmit},
-        h('h2', {id: 'what-changes', tabindex: -1}, `What changes, from version ${base.version}`), difference(base.text, text),
+        h('h2', {id: 'what-changes', tabindex: -1}, `Changes from version ${base.version}`), difference(base.text, text),
         noteInputs(draft, false, attempt.isFixed),
-        h('p', {class: 'quiet'}, 'Whoever watches the key is told at once. It is written only if nobody else changes it first, and you can go back.'),
-        h('p', {class: 'acts'}, h('button', {type: 'button', disabled: attempt.isBusy, onclick: goOn}, 'Go on writing'),
-            h('button', {class: 'main', disabled: text === base.text || isOutdated || Boolean(hindrance), 'aria-busy': attempt.isBusy && 'true', onclick: ignoreDoubleClick}, `Put version ${base.version + 1}`)),
+        h('p', {class: 'quiet'}, 'Watchers are notified immediately. The value is saved only if no other client has changed the key. You can roll it back later.'),
+        h('p', {class: 'acts'}, h('button', {type: 'button', disabled: attempt.isBusy, onclick: goOn}, 'Continue editing'),
+            h('button', {class: 'main', disabled: text === base.text || isOutdated || Boolean(hindrance), 'aria-busy': attempt.isBusy && 'true', onclick: ignoreDoubleClick}, `Save version ${base.version + 1}`)),
         h('div', {class: 'error', role: 'alert'}, attempt.explanation(), hindrance && h('p', null, hindrance)));
 }
 

@@ -29,8 +29,8 @@ async function jump(event) {
     location.hash = to(isLock === isKey ? 'find' : isLock ? 'locks' : 'config', wanted);
 }
 
-export const search = () => h('form', {class: 'go', role: 'search', 'aria-label': 'Everything', onsubmit: jump}, h('input', {
-    id: 'go', 'aria-label': 'Go to a lock or key', placeholder: 'Go to a lock or key', autocomplete: 'off', spellcheck: 'false', autocapitalize: 'off',
+export const search = () => h('form', {class: 'go', role: 'search', 'aria-label': 'Locks and keys', onsubmit: jump}, h('input', {
+    id: 'go', 'aria-label': 'Find a lock or key', placeholder: 'Find a lock or key', autocomplete: 'off', spellcheck: 'false', autocapitalize: 'off',
     onkeydown: (/** @type {KeyboardEvent} */ event) => event.key === 'Escape' && focusHeading(),
 }));
 
@@ -38,10 +38,10 @@ export const search = () => h('form', {class: 'go', role: 'search', 'aria-label'
 function found(kind, noun, names, wayToAll) {
     const {rows, button} = steady(kind, names ?? [], (each) => each, {isCut: Boolean(wayToAll)});
     return h('section', null, subtitle(kind === 'locks' ? 'Locks' : 'Keys', button),
-        !names ? h('p', {class: 'quiet'}, lackOf('read', `any such ${noun}`))
-            : rows.length === 0 ? h('p', {class: 'quiet'}, names.length ? `A ${noun} begins so now.` : `No ${noun} begins so.`)
+        !names ? h('p', {class: 'quiet'}, lackOf('read', `any matching ${noun}`))
+            : rows.length === 0 ? h('p', {class: 'quiet'}, names.length ? `A matching ${noun} now exists.` : `No matching ${noun}s.`)
                 : h('table', null, h('tbody', null, rows.map(({key, isGone}) => h('tr', {'data-key': key, class: isGone && 'gone'}, h('td', null, link(kind, key)))))),
-        wayToAll && h('p', {class: 'below'}, `These are the first ${shownMax}. `, h('a', {href: wayToAll}, 'Show more')));
+        wayToAll && h('p', {class: 'below'}, `Showing the first ${shownMax}. `, h('a', {href: wayToAll}, 'Show more')));
 }
 
 /** @type {View<[LockList | null, KeyList | null]>} */
@@ -51,7 +51,7 @@ export const findView = {
     load: (place) => lookUp(place.name),
     draw({name: text}, [locks, keys]) {
         const folder = text.slice(0, text.lastIndexOf('/') + 1);
-        return [title('What begins with ', name(text)),
+        return [title('Search results for ', name(text)),
             found('locks', 'lock', locks?.locks.map((each) => each.name), locks?.next_cursor && to('locks', '', {prefix: text})),
             found('config', 'key', keys?.items.map((each) => each.key), keys?.next_cursor && to('config', folder, {prefix: text.slice(folder.length)}))];
     },

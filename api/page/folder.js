@@ -29,9 +29,9 @@ export const folderView = {
         return [
             folder ? keyTitle(folder) : [null, title('Configuration')],
             filter(prefix ?? '', (typed) => to('config', folder, {prefix: typed || undefined}), button,
-                next_cursor || query.has('cursor') ? `These ${count(children.length)} are not all. Type more of the name.` : many(children.length, 'name')),
-            rows.length === 0 ? h('p', null, folder || prefix ? 'No key that you may see begins so.' : 'No key is stored.')
-                : table([['Name'], ['Size', 'number few'], ['Last changed', 'number date'], ['By', 'wide by'], ['Why', 'wide']], rows.map(({key: name, item: {key, keys}, isLive, isGone}) =>
+                next_cursor || query.has('cursor') ? `Showing ${count(children.length)}. Type more to narrow the list.` : many(children.length, 'name')),
+            rows.length === 0 ? h('p', null, folder || prefix ? 'No readable keys have this prefix.' : 'No keys.')
+                : table([['Name'], ['Size', 'number few'], ['Modified', 'number date'], ['Author', 'wide by'], ['Reason', 'wide']], rows.map(({key: name, item: {key, keys}, isLive, isGone}) =>
                     h('tr', {'data-key': name, class: isGone && 'gone'},
                         h('td', null, h('a', {class: 'name', href: to('config', name)}, name.slice(folder.length))),
                         h('td', {class: 'number few'}, isLive && (key ? size(key.size) : keys !== undefined && many(keys, 'key'))),

@@ -25,7 +25,7 @@ export function header({kind}) {
         h('p', {class: 'cluster'}, h('b', null, clusterName()), h('span', {class: 'quiet'}, line.beat?.cluster_id.slice(0, 8))),
         h('nav', {'aria-label': 'Views'}, views.map(([each, text]) => h('a', {href: to(each), 'aria-current': each === current && 'page'}, text))),
         search(),
-        h('p', {class: 'clock'}, h('button', {class: 'plain', title: 'Change between UTC and the time of this machine', onclick}, `${clock(clockNow())} ${zone()}`)),
+        h('p', {class: 'clock'}, h('button', {class: 'plain', title: 'Switch between UTC and local time', onclick}, `${clock(clockNow())} ${zone()}`)),
         caller(),
     ];
 }
@@ -36,17 +36,17 @@ const problem = (news, ...rest) => h('p', {class: 'problem'}, h('b', null, news)
 /** @param {Place} place @param {Problem | null} unread Why the view could not be read again. */
 export function trouble(place, unread) {
     const {beat} = line;
-    const asOf = beat ? `You see how things were at ${clock(now())}.` : '';
-    if (isSilent()) return problem(`${location.host} does not answer.`, `${asOf} It is asked again each second.`);
-    if (line.trouble?.mayPass) return problem(`${location.host} tells no news.`, `${line.trouble.inWords} ${asOf}`);
+    const asOf = beat ? `Showing data as of ${clock(now())}.` : '';
+    if (isSilent()) return problem(`${location.host} is not responding.`, `${asOf} Retrying every second.`);
+    if (line.trouble?.mayPass) return problem(`${location.host} is not sending updates.`, `${line.trouble.inWords} ${asOf}`);
     if (!beat || line.trouble) return null;
     const meant = otherCluster(beat.cluster_id);
     if (meant) {
-        return problem('Another cluster.', `The link that you opened is about ${meant}, and at ${location.host} there is ${beat.cluster_id.slice(0, 8)} now. `,
-            h('a', {href: to('')}, 'Go on with this one'));
+        return problem('Different cluster.', `This link is for cluster ${meant}, but ${location.host} now serves cluster ${beat.cluster_id.slice(0, 8)}. `,
+            h('a', {href: to('')}, 'Continue with this cluster'));
     }
-    const way = place.kind !== '' && h('a', {href: to('')}, 'What to do');
-    if (!beat.leader_id) return way ? problem(noLeader, 'Nothing can be changed here, and what you see may be old. ', way) : problem('What you see may be old.');
-    if (!beat.ready) return problem('This member does not serve.', 'What you see may be old. ', way);
-    return unread && problem('This view could not be read again.', `${unread.inWords} What you see may be old.`);
+    const way = place.kind !== '' && h('a', {href: to('')}, 'View health');
+    if (!beat.leader_id) return way ? problem(noLeader, 'Changes are disabled, and the data may be stale. ', way) : problem('The data may be stale.');
+    if (!beat.ready) return problem('This member is not ready.', 'The data may be stale. ', way);
+    return unread && problem('This view could not be refreshed.', `${unread.inWords} The data may be stale.`);
 }

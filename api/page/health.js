@@ -5,7 +5,7 @@ import {link, name, subtitle, table} from './parts.js';
 import {to} from './places.js';
 import {noLeader} from './pulse.js';
 import {steady} from './steady.js';
-import {count, listed, sentence, since} from './words.js';
+import {count, listed, many, sentence, since} from './words.js';
 
 /** @import {Child, Finding, Health, Member} from './shapes.js' */
 
@@ -19,7 +19,7 @@ const missingOf = (health) => health.members.filter((each) => !each.heard);
 const hearsMajority = (health) => health.members.filter((each) => each.heard && each.role === 'voter').length >= health.quorum;
 
 /** @param {Member} member @param {Health} health */
-export const roleOf = (member, health) => member.member_id === health.leader_id ? 'leads' : member.role === 'voter' ? 'votes' : 'learns';
+export const roleOf = (member, health) => member.member_id === health.leader_id ? 'leader' : member.role === 'voter' ? 'voter' : 'learner';
 
 /** A link to that member's own page. It tells its address itself. @param {Member} member @param {string} text */
 export const pageOf = (member, text) => /^https?:\/\//.test(member.client_address ?? '')
@@ -30,14 +30,15 @@ export function summary(health) {
     const leader = health.members.find((each) => each.member_id === health.leader_id);
     const missing = missingOf(health).map((each) => each.name);
     const spare = health.alive - health.quorum;
-    if (!health.leader_id) return `${noLeader} Nothing can be written here.`;
-    if (spare < 0) return hearsMajority(health) ? 'Too few voters can act together.' : 'This member hears no majority.';
+    if (!health.leader_id) return `${noLeader} Writes are unavailable.`;
+    if (spare < 0) return hearsMajority(health) ? 'Quorum lost: too few voters are operational.' : 'This member cannot reach a quorum.';
     if (missing.length) {
-        return `${listed(missing)} ${missing.length === 1 ? 'is' : 'are'} missing. The cluster works${spare === 0 ? '; one more loss stops it' : ''}.`;
+        return `${listed(missing)} ${missing.length === 1 ? 'is' : 'are'} unreachable. The cluster is available${spare === 0 ? ', but cannot tolerate another failure' : ''}.`;
     }
-    if (health.findings.some((each) => each.level === 'problem')) return 'The cluster has a leader, and something needs you.';
-    if (health.members.length === 1) return 'It works. One member, on its own.';
-    return `All ${health.members.length} members are well. ${leader?.name ?? 'One'} leads, ${['none', 'one'][spare] ?? spare} may be lost.`;
+    if (health.findings.some((each) => each.level === 'problem')) return 'The cluster has a leader, but needs attention.';
+    if (health.members.length === 1) return 'The single-member cluster is healthy.';
+    const tolerated = spare === 0 ? 'no failures' : many(spare, 'failure');
+    return `All ${health.members.length} members are healthy. ${leader ? `${leader.name} is the leader. ` : ''}The cluster tolerates ${tolerated}.`;
 }
 
 /** @param {string} level @param {Child} what @param {Child} advice */
@@ -49,16 +50,17 @@ function noMajority(health) {
     const missing = missingOf(health);
     const own = ownOf(health)?.name ?? 'this member';
     return row('problem',
-        `${own} hears nothing from ${listed(missing.map((each) => each.name))}. ${health.quorum} voters of ${health.voters} are needed, ${health.alive} ${health.alive === 1 ? 'is' : 'are'} there.`,
-        [`Start what is down. If one answers you, the network to ${own} is cut instead: `, missing.map((each, i) => [i > 0 && ', ', pageOf(each, each.name)]),
-            '. The others may then have gone on. While no majority runs, nothing is lost and no session lapses. Only if a majority of the disks is lost for good is there ', h('code', null, 'gaveld recover'), '.']);
+        `${own} cannot reach ${listed(missing.map((each) => each.name))}. A quorum needs ${health.quorum} of ${health.voters} voters, and ${health.alive} ${health.alive === 1 ? 'is' : 'are'} available.`,
+        [`Start the members that are down. If one of these links works, ${own} is cut off by a network partition instead: `, missing.map((each, i) => [i > 0 && ', ', pageOf(each, each.name)]),
+            '. In that case the others may still have a quorum. Without a quorum, no data is lost and no session expires. Only if a majority of the data directories is permanently lost, use ', h('code', null, 'gaveld recover'), '.']);
 }
 
 /** @param {Finding} finding @param {Health} health */
-function findingRow({level, code, who, what, advice}, health) {
+function findingRow({level, code, who, what, advice, alarm}, health) {
     const member = health.members.find((each) => each.name === who);
     const isLost = member?.role === 'voter' && ['member-unreachable', 'never-heard-from'].includes(code);
-    return row(level, who ? [member ? link('members', who) : name(who), `: ${what}.`] : sentence(what),
+    const message = who ? [member ? link('members', who) : name(who), `: ${what}.`] : sentence(what);
+    return row(level, [message, alarm && [' ', h('code', {class: 'alarm-code', title: 'Alarm code'}, alarm)]],
         [advice, isLost && [' ', h('a', {href: to('members', who)}, `Replace ${who}`)]]);
 }
 
@@ -73,21 +75,21 @@ export function findings(health, isEmpty) {
         ...missingOf(health).length ? ['no-fault-tolerated'] : [], ...isEmpty ? ['single-voter'] : []];
     const rows = health.findings.filter((each) => !implied.includes(each.code)).map((each) => findingRow(each, health));
     if (isAlone) rows.unshift(noMajority(health));
-    return rows.length > 0 && h('section', {'aria-label': 'What is wrong'}, h('ul', {class: 'findings'}, rows));
+    return rows.length > 0 && h('section', {'aria-label': 'Health findings'}, h('ul', {class: 'findings'}, rows));
 }
 
 /** @param {Member} member */
-export const absenceOf = (member) => member.last_heard ? `for ${since(member.last_heard)}` : 'from the start';
+export const absenceOf = (member) => member.last_heard ? `for ${since(member.last_heard)}` : 'since startup';
 
 /** @param {Health} health @param {boolean} isWide */
 export function membersTable(health, isWide) {
     const {rows, button} = steady('members', health.members, (each) => String(each.member_id));
     /** @param {Member} member */
-    const state = (member) => member.heard ? [roleOf(member, health), member.member_id === health.member_id && h('span', {class: 'quiet'}, ', this one')]
-        : [h('b', null, 'missing'), member.last_heard && ` ${since(member.last_heard)}`];
+    const state = (member) => member.heard ? [roleOf(member, health), member.member_id === health.member_id && h('span', {class: 'quiet'}, ' (local)')]
+        : [h('b', null, 'unreachable'), member.last_heard && ` ${since(member.last_heard)}`];
     /** @type {[string, string?][]} */
-    const more = isWide ? [['Clients reach it at', 'wide'], ['Version', 'wide few']] : [];
-    return [subtitle(isWide ? 'Who they are' : 'Members', button), table([['Name', isWide ? '' : 'member'], ['Role'], ...more, ['Slots behind', 'number few']],
+    const more = isWide ? [['Client address', 'wide'], ['Version', 'wide few']] : [];
+    return [subtitle(isWide ? 'Cluster members' : 'Members', button), table([['Name', isWide ? '' : 'member'], ['Role'], ...more, ['Lag (slots)', 'number few']],
         rows.map(({key, item, isGone}) => h('tr', {'data-key': key, class: isGone ? 'gone' : !item.heard && 'missing'},
             h('td', null, link('members', item.name)), h('td', {class: 'line'}, isGone ? 'removed' : state(item)),
             isWide && [h('td', {class: 'wide line name'}, item.client_address), h('td', {class: 'wide line'}, item.version)],

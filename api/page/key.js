@@ -23,25 +23,25 @@ import {clock, gavel, size} from './words.js';
 
 /** @param {Value} from @param {Value} into */
 function change(from, into) {
-    const types = from.type !== into.type && h('p', null, 'The type was ', name(from.type), ', and becomes ', name(into.type), '.');
+    const types = from.type !== into.type && h('p', null, 'The content type changes from ', name(from.type), ' to ', name(into.type), '.');
     if (isPlain(from) && isPlain(into)) return [types, difference(from.text, into.text)];
-    return [types, h('p', null, `It had ${size(from.bytes.length)}, and gets ${size(into.bytes.length)}. Such values are not compared here.`)];
+    return [types, h('p', null, `The size changes from ${size(from.bytes.length)} to ${size(into.bytes.length)}. Binary and large values are not compared.`)];
 }
 
 /** @param {Value} then @param {OneKey} data */
 function goBack(then, {present, deletion}) {
     const {key, version, revision} = then;
     confirm({
-        title: `Bring ${key} back to version ${version}?`,
+        title: `Roll back ${key} to version ${version}?`,
         effects: [present ? change(present, then) : isPlain(then) && difference('', then.text),
-            `It becomes a new version, with the bytes of version ${version}. Whoever watches the key is told at once.`,
-            `Only this key changes, and only if ${present ? 'nobody else changes it first' : 'it is still not there'}.`],
-        button: `Put version ${version} back`,
+            `The value of version ${version} is saved as a new version. Watchers are notified immediately.`,
+            `Only this key changes, and only if ${present ? 'no other client changes it first' : 'it still does not exist'}.`],
+        button: `Roll back to version ${version}`,
         same: (reason) => gavel('rollback', key, {to: revision, 'if-as-at': (present ?? deletion)?.revision ?? '', reason}),
-        outdated: (/** @type {OneKey} */ data) => (data.present ?? data.deletion)?.revision === (present ?? deletion)?.revision ? '' : 'The key has changed meanwhile. Close this, and look again.',
+        outdated: (/** @type {OneKey} */ data) => (data.present ?? data.deletion)?.revision === (present ?? deletion)?.revision ? '' : 'The key has changed. Close this dialog and review it again.',
         async carryOut(reason, fields) {
-            const made = await putValue(then, present, reason || `back to version ${version}`, fields);
-            return [name(key), ` was put as version ${made}, with the bytes of version ${version}.`];
+            const made = await putValue(then, present, reason || `rollback to version ${version}`, fields);
+            return [name(key), ` was saved as version ${made}, with the value of version ${version}.`];
         },
     });
 }
@@ -53,23 +53,23 @@ function oldVersion(then, data) {
     const isSame = present?.type === then.type && present.bytes.length === then.bytes.length && present.bytes.every((byte, i) => byte === then.bytes[i]);
     const time = past?.changes.find((each) => each.revision === then.revision)?.time;
     return [
-        h('p', {class: 'notice'}, `This is version ${then.version}${time ? `, of ${clock(time)}` : ''}${isOfEarlierLife ? ', from before a deletion' : ''}. `,
-            present ? [`It is version ${present.version} now. `, h('a', {href: to('config', key)}, 'Show what is there now')] : 'The key is deleted now.'),
+        h('p', {class: 'notice'}, `This is version ${then.version}${time ? `, saved ${clock(time)}` : ''}${isOfEarlierLife ? ', before the key was deleted' : ''}. `,
+            present ? [`The current version is ${present.version}. `, h('a', {href: to('config', key)}, 'View the current version')] : 'The key has been deleted.'),
         shownValue(then),
-        h('p', {class: 'acts'}, !mayWrite ? h('span', {class: 'quiet'}, 'To go back, ', lackOf('write', 'this key'))
-            : then.session || present?.session ? h('span', {class: 'quiet'}, 'A value that goes with a session is not put here.')
-                : isSame ? h('span', {class: 'quiet'}, 'The key has this value now, too.') : opener(`Back to version ${then.version}…`, () => goBack(then, data))),
-        present && h('section', null, subtitle(`What has changed since version ${then.version}`), change(then, present)),
+        h('p', {class: 'acts'}, !mayWrite ? h('span', {class: 'quiet'}, 'Cannot roll back: ', lackOf('write', 'this key'))
+            : then.session || present?.session ? h('span', {class: 'quiet'}, 'Ephemeral keys cannot be rolled back in the web UI.')
+                : isSame ? h('span', {class: 'quiet'}, 'This value is identical to the current one.') : opener(`Roll back to version ${then.version}…`, () => goBack(then, data))),
+        present && h('section', null, subtitle(`Changes since version ${then.version}`), change(then, present)),
     ];
 }
 
 /** @param {Value} present @param {boolean} mayWrite */
 function presentVersion(present, mayWrite) {
     const words = (/** @type {import('./shapes.js').Child} */ text) => h('p', {class: 'below'}, text);
-    const byCommand = [words('It cannot be changed here. In a terminal:'), command(gavel('put', present.key, {file: 'FILE', 'content-type': present.type, 'if-revision': present.revision}))];
-    return [shownValue(present), !mayWrite ? words(['To change it, ', lackOf('write', 'this key')])
-        : present.session ? words('It goes with a session, so only that client changes it.')
-            : isPlain(present) ? h('p', {class: 'acts'}, opener('Change…', () => beginDraft(present))) : byCommand];
+    const byCommand = [words('This value cannot be edited in the web UI. Use the command line:'), command(gavel('put', present.key, {file: 'FILE', 'content-type': present.type, 'if-revision': present.revision}))];
+    return [shownValue(present), !mayWrite ? words(['Read-only: ', lackOf('write', 'this key')])
+        : present.session ? words('This key is ephemeral, and cannot be edited in the web UI.')
+            : isPlain(present) ? h('p', {class: 'acts'}, opener('Edit…', () => beginDraft(present))) : byCommand];
 }
 
 /** @param {OneKey} data */
@@ -77,10 +77,10 @@ function body(data) {
     const {key, present, then, deletion, mayWrite} = data;
     const draft = editor(key, present);
     const isOld = typeof then === 'object' && then && then.revision !== present?.revision;
-    const asItIs = () => present ? presentVersion(present, mayWrite) : deletion ? h('p', {class: 'lead'}, `It was deleted at ${clock(deletion.time)}. Its versions show what it was.`)
-        : [h('p', {class: 'lead'}, 'There is no such key, and you see no past of one. This makes it:'), command([...gavel('put', key), 'VALUE'])];
+    const asItIs = () => present ? presentVersion(present, mayWrite) : deletion ? h('p', {class: 'lead'}, `This key was deleted at ${clock(deletion.time)}. Select a version to see an earlier value.`)
+        : [h('p', {class: 'lead'}, 'This key does not exist, and has no history that you can read. To create it:'), command([...gavel('put', key), 'VALUE'])];
     // The draft keeps its place, and so its focus, when the version in the address turns old.
-    return [typeof then === 'string' && h('p', {class: 'notice'}, `${then} This is how it is now.`), draft,
+    return [typeof then === 'string' && h('p', {class: 'notice'}, `${then} Showing the current state.`), draft,
         isOld ? h('div', null, oldVersion(then, data)) : !draft && h('div', null, asItIs())];
 }
 
@@ -99,7 +99,7 @@ function versions({key, present, then, past}, query) {
 const readOld = (key, revision) => readValue(key, revision).catch((error) => {
     const problem = asProblem(error);
     if (problem.mayPass) throw problem;
-    return problem.status === 404 ? `The key was not there at revision ${revision}.` : `Revision ${revision} cannot be shown. ${problem.inWords}`;
+    return problem.status === 404 ? `The key did not exist at revision ${revision}.` : `Revision ${revision} cannot be shown. ${problem.inWords}`;
 });
 
 /** @type {View<OneKey>} */
@@ -125,6 +125,6 @@ export const keyView = {
         const {key, present, schema} = data;
         return [keyTitle(key), h('div', {class: 'beside'}, h('div', null, body(data)),
             h('aside', null, h('div', null, versions(data, query)), present && facts([['Type', name(present.type)], ['Size', size(present.bytes.length)], ['Revision', present.revision],
-                schema !== undefined && ['Schema of', name(schema)], present.session ? ['Goes with', link('sessions', present.session)] : false], 'small')))];
+                schema !== undefined && ['Schema', name(schema)], present.session ? ['Session', link('sessions', present.session)] : false], 'small')))];
     },
 };

@@ -8,7 +8,7 @@ import {to} from './places.js';
 import {may} from './pulse.js';
 import {lifeOf, metadataOf} from './session.js';
 import {steady} from './steady.js';
-import {clock, count, gavel, since} from './words.js';
+import {clock, count, gavel, many, since} from './words.js';
 
 /** @import {Holder, Lock, Release, Session, View} from './shapes.js' */
 /** @typedef {{lock: Lock, sessions: Map<string, Session | null>, mayBreak: boolean, seesSessions: boolean}} OneLock */
@@ -24,10 +24,10 @@ const strong = (claim) => h('b', {class: 'name'}, whose(claim));
 
 /** @param {Lock} lock */
 function whoComesNext({queue: [next], holder_count, delay}) {
-    if (!next && holder_count > 1) return 'Nobody waits. The other holders keep it.';
-    if (!next) return delay ? `Nobody waits. Nobody gets it before ${clock(delay.until)}, because another holder lapsed.` : 'Nobody waits: the lock is free afterwards.';
-    if (holder_count > 1 || delay) return [strong(next), ' waits first, and gets the lock as soon as nothing else is in its way.'];
-    return [strong(next), ' gets the lock in the same moment and begins, unless it waits for other locks, too.'];
+    if (!next && holder_count > 1) return 'There are no waiters. The other holders keep the lock.';
+    if (!next) return delay ? `There are no waiters. Another holder expired, so a lock delay applies until ${clock(delay.until)}.` : 'There are no waiters, so the lock becomes free.';
+    if (holder_count > 1 || delay) return [strong(next), ' is first in the queue, and acquires the lock as soon as it is available.'];
+    return [strong(next), ' acquires the lock immediately, unless it is also waiting for other locks.'];
 }
 
 /** All that the effects of a release rest on. @param {Lock} lock */
@@ -36,7 +36,7 @@ const outlookOf = (lock) => [lock.queue[0]?.session, lock.holder_count > 1, Bool
 /** @param {Session | null | undefined} session */
 function fateOf(session) {
     if (session && !session.ends_with_locks) return '';
-    return `${session ? 'Its session ends' : 'A session that was made for its locks ends'} with its last lock. Keys that go with the session are then deleted.`;
+    return `${session ? 'Its session is closed' : 'A session that was opened only for its locks is closed'} when its last lock is released, which deletes the session’s ephemeral keys.`;
 }
 
 /** @param {OneLock} data @param {Holder} holder */
@@ -44,26 +44,26 @@ function force({lock, sessions}, holder) {
     const {token, session} = holder;
     const isShared = (/** @type {Lock} */ one) => one.holders.filter((each) => each.token === token).length > 1;
     confirm({
-        title: `Take ${lock.name} from ${whose(holder)}?`,
+        title: `Force release of ${lock.name} from ${whose(holder)}?`,
         effects: [
-            [strong(holder), ' loses the lock at once. ', h('b', null, 'Its process may go on working'), ': stop it first if you can.'],
-            'A holder that notices may break off its work. By default, gavel lock sends its command TERM, then KILL.',
+            [strong(holder), ' loses the lock immediately. ', h('b', null, 'Its process may keep running'), ': stop it first if you can.'],
+            'A holder that detects the loss may abort its work. By default, gavel lock sends its command TERM, then KILL.',
             fateOf(sessions.get(session)),
             whoComesNext(lock),
-            isShared(lock) ? `Others share the token ${token}, so writes that name only the token are still taken.`
-                : `Gavel refuses writes under this lock and the old token ${token}. A store that checks tokens does once it has seen a newer one. Any other may be written by both.`,
-            'It cannot be undone.',
+            isShared(lock) ? `Other holders share fencing token ${token}, so writes that give only this token are still accepted.`
+                : `Gavel rejects writes that are guarded by this lock with fencing token ${token}. An external resource that checks fencing tokens rejects them once it has seen a newer one. Any other resource may be written by both clients.`,
+            'This cannot be undone.',
         ],
         needsReason: true,
         button: `Release from ${whose(holder)}`,
-        same: (reason) => gavel('locks break', lock.name, {token, session, reason: reason || 'WHY'}),
+        same: (reason) => gavel('locks break', lock.name, {token, session, reason: reason || 'REASON'}),
         outdated(/** @type {OneLock} */ {lock: present}) {
-            if (!present.holders.some((each) => grantOf(each) === grantOf(holder))) return `${whose(holder)} does not hold it any more. There is nothing to do here.`;
-            return outlookOf(present) === outlookOf(lock) && isShared(present) === isShared(lock) ? '' : 'Who else holds it, or comes next, has changed meanwhile. Close this, and look again.';
+            if (!present.holders.some((each) => grantOf(each) === grantOf(holder))) return `${whose(holder)} no longer holds the lock.`;
+            return outlookOf(present) === outlookOf(lock) && isShared(present) === isShared(lock) ? '' : 'The holders or the queue have changed. Close this dialog and review the lock again.';
         },
         async carryOut(reason, fields) {
             await send('DELETE', pathOf('locks', lock.name), {force: true, token, session, reason, author: author.get() || undefined}, fields);
-            return ['The lock was taken from ', strong(holder), '.'];
+            return ['The lock was released from ', strong(holder), '.'];
         },
     });
 }
@@ -79,18 +79,18 @@ function holding(data, holder, named) {
     const {lock} = data;
     const said = {...data.sessions.get(holder?.session ?? '')?.metadata, ...holder?.metadata};
     const process = /^([\w.-]+):(\d+)$/.exec(holder?.session_name ?? '');  // So `gavel lock` names its sessions.
-    const none = h('span', {class: 'quiet'}, named ? 'It has let go of the lock.' : 'Nobody holds it.');
+    const none = h('span', {class: 'quiet'}, named ? 'Has released the lock.' : 'The lock is not held.');
     return h('div', {class: named && !holder ? 'holder gone' : 'holder'},
         facts([
             named && ['Holder', strong(named)],
-            ['Is it alive', h('div', {class: 'life'}, holder ? lifeOf(holder.session) : none)],
-            ['By its name', h('div', {class: 'line'}, process ? `process ${process[2]} on ${process[1]}` : holder?.session_name)],
+            ['Status', h('div', {class: 'life'}, holder ? lifeOf(holder.session) : none)],
+            ['Client', h('div', {class: 'line'}, process ? `PID ${process[2]} on ${process[1]}` : holder?.session_name)],
             ['Session', holder && sessionLink(holder.session, data)],
-            ['Held since', holder && [clock(holder.since), holder.mode === 'shared' && `, shared${lock.limit ? ` by ${lock.limit} at most` : ''}`]],
+            ['Held since', holder && [clock(holder.since), holder.mode === 'shared' && `, shared${lock.limit ? ` (limit ${lock.limit})` : ''}`]],
             ['Fencing token', holder && h('a', {href: to('locks', lock.name, {token: holder.token})}, holder.token)],
-            ['It says', h('div', {class: 'said', tabindex: JSON.stringify(said).length > 60 && 0}, Object.keys(said).length ? metadataOf(said) : holder && h('span', {class: 'quiet'}, 'nothing of itself'))]]),
-        h('p', {class: 'acts'}, !data.mayBreak ? h('span', {class: 'quiet'}, 'To release it by force, ', lackOf('break', 'this lock'))
-            : holder ? opener('Release by force…', () => force(data, holder)) : h('button', {disabled: true, 'data-key': 'opener'}, 'Release by force…')));
+            ['Metadata', h('div', {class: 'said', tabindex: JSON.stringify(said).length > 60 && 0}, Object.keys(said).length ? metadataOf(said) : holder && h('span', {class: 'quiet'}, 'none'))]]),
+        h('p', {class: 'acts'}, !data.mayBreak ? h('span', {class: 'quiet'}, 'Cannot force a release: ', lackOf('break', 'this lock'))
+            : holder ? opener('Force release…', () => force(data, holder)) : h('button', {disabled: true, 'data-key': 'opener'}, 'Force release…')));
 }
 
 /** @param {OneLock} data */
@@ -98,45 +98,45 @@ function holders(data) {
     const {lock} = data;
     const {rows, button} = steady('holders', lock.holders, grantOf, {most: holdersMax});
     if (rows.length <= 1 && lock.holder_count <= 1) return h('section', null, holding(data, lock.holders[0]));
-    return h('section', null, subtitle('Who holds it', button), rows.map(({item, isLive}) => holding(data, isLive ? item : undefined, item)),
-        lock.holder_count > holdersMax && h('p', {class: 'below'}, `These are the first ${holdersMax} of ${count(lock.holder_count)}.`));
+    return h('section', null, subtitle('Holders', button), rows.map(({item, isLive}) => holding(data, isLive ? item : undefined, item)),
+        lock.holder_count > holdersMax && h('p', {class: 'below'}, `Showing the first ${holdersMax} of ${count(lock.holder_count)}.`));
 }
 
 /** @param {OneLock} data */
 function queue(data) {
     const {lock} = data;
     const {rows, button} = steady('queue', lock.queue, (each) => `${each.session} ${each.since}`, {most: 200, growsFreely: true});
-    return rows.length > 0 && h('section', null, subtitle('Who waits, in this order', button),
-        table([['Place', 'place'], ['Client'], ['Session', 'wide'], ['Waits for', 'number'], ['Since', 'number wide']], rows.map(({key, item, isGone}) =>
+    return rows.length > 0 && h('section', null, subtitle('Queue', button),
+        table([['No.', 'place'], ['Client'], ['Session', 'wide'], ['Wait time', 'number'], ['Since', 'number wide']], rows.map(({key, item, isGone}) =>
             h('tr', {'data-key': key, class: isGone && 'gone'}, h('td', null, !isGone && item.position), h('td', null, h('span', {class: 'name'}, whose(item))),
                 h('td', {class: 'wide'}, sessionLink(item.session, data)),
-                h('td', {class: 'number'}, !isGone ? since(item.since) : lock.holders.some((each) => each.session === item.session) ? 'has it now' : 'has left'),
+                h('td', {class: 'number'}, !isGone ? since(item.since) : lock.holders.some((each) => each.session === item.session) ? 'acquired' : 'left'),
                 h('td', {class: 'number wide'}, clock(item.since))))),
-        lock.queue_length > 200 && h('p', {class: 'below'}, `These are the first 200 of ${count(lock.queue_length)}.`));
+        lock.queue_length > 200 && h('p', {class: 'below'}, `Showing the first 200 of ${count(lock.queue_length)}.`));
 }
 
 /** @type {Record<string, string>} */
-const ends = {released: 'released by its holder', expired: 'lost: the session of its holder lapsed', ended: 'let go: the session of its holder was ended', forced: 'released by force'};
+const ends = {released: 'released by the holder', expired: 'released: the session expired', ended: 'released: the session was closed', forced: 'released by force'};
 
 /** @param {Release} last */
-const lastRelease = (last) => [subtitle('How it was last let go'), h('p', null, `${clock(last.at)} ${ends[last.reason] ?? last.reason}`),
+const lastRelease = (last) => [subtitle('Last release'), h('p', null, `${clock(last.at)} ${ends[last.reason] ?? last.reason}`),
     h('p', null, signature({...last, reason: last.comment})),
-    h('p', {class: 'quiet'}, 'Held until then by ', h('span', {class: 'name'}, whose(last)), `, token ${last.token}`)];
+    h('p', {class: 'quiet'}, 'Was held by ', h('span', {class: 'name'}, whose(last)), `, fencing token ${last.token}`)];
 
 /** @param {Lock} lock */
 function lead(lock) {
     const [first] = lock.queue;
-    const waiting = !first ? 'Nobody waits.' : `${lock.queue_length === 1 ? 'One waits, for' : `${count(lock.queue_length)} wait, the first for`} ${since(first.since)}.`;
+    const waiting = !first ? 'No waiters.' : `${many(lock.queue_length, 'waiter')}${lock.queue_length === 1 ? ',' : ', the first'} for ${since(first.since)}.`;
     if (lock.held) return ['Held by ', h('b', {class: 'name line who'}, holdersOf(lock)), ` for ${since(lock.holders[0].since)}. ${waiting}`];
-    if (lock.delay) return `Nobody gets it before ${clock(lock.delay.until)}, because a holder lapsed. ${waiting}`;
-    return first ? `Nobody holds it, and the first in its queue needs other locks, too. ${waiting}` : 'Free. Whoever asks gets it.';
+    if (lock.delay) return `Lock delay until ${clock(lock.delay.until)}, because a holder expired. ${waiting}`;
+    return first ? `Not held: the first waiter also needs other locks. ${waiting}` : 'The lock is free.';
 }
 
 /** @param {Lock} lock @param {string} token */
 function aboutGrant(lock, token) {
-    if (lock.holders.some((each) => String(each.token) === token)) return `The link that you opened is about the grant ${token}. It still holds.`;
-    if (lock.holder_count > lock.holders.length) return `The link that you opened is about the grant ${token}. It is not among the first ${count(lock.holders.length)}.`;
-    return `The link that you opened is about the grant ${token}. It has ended, if there was one, and this is how the lock is now.`;
+    if (lock.holders.some((each) => String(each.token) === token)) return `This link refers to fencing token ${token}, which is still valid.`;
+    if (lock.holder_count > lock.holders.length) return `This link refers to fencing token ${token}, which none of the first ${count(lock.holders.length)} holders has.`;
+    return `This link refers to fencing token ${token}, which no current holder has. Showing the current state.`;
 }
 
 /** @type {View<OneLock>} */

@@ -21,15 +21,15 @@ export const locksView = {
         const asked = askedAt(place);
         const isFirst = !place.query.has('cursor');
         const {rows, button} = steady('locks', locks, (each) => each.name, {isCut: Boolean(next_cursor), growsFreely: true});
-        const none = asked.prefix ? ['No lock that you may see begins with ', name(asked.prefix), asked.waited && ' and is waited for', '.']
-            : asked.waited ? 'Nobody waits for a lock.' : 'No lock is held, waited for or remembered.';
+        const none = asked.prefix ? ['No readable locks begin with ', name(asked.prefix), asked.waited && ' and have waiters', '.']
+            : asked.waited ? 'No locks have waiters.' : 'No locks are held, requested or recently released.';
         return [
-            title(asked.waited ? 'Locks that others wait for' : 'Locks'),
+            title(asked.waited ? 'Contended locks' : 'Locks'),
             filter(asked.prefix ?? '', (typed) => to('locks', '', {...asked, prefix: typed || undefined}), button,
-                isFirst && !next_cursor ? many(locks.length, 'lock') : `These ${count(locks.length)} are not all. Type more of the name.`),
-            rows.length === 0 ? h('p', null, isFirst ? none : 'No more locks follow.')
-                : table([['Lock'], ['Held by', 'wide'], ['Held for', 'number'], ['Waiting', 'number few']], rows.map(({key, item, isLive, isGone}) => {
-                    const who = isLive ? holdersOf(item) : !isGone ? 'on the next page' : asked.waited ? 'nobody waits now' : 'free';
+                isFirst && !next_cursor ? many(locks.length, 'lock') : `Showing ${count(locks.length)}. Type more to narrow the list.`),
+            rows.length === 0 ? h('p', null, isFirst ? none : 'No more locks.')
+                : table([['Lock'], ['Held by', 'wide'], ['Held for', 'number'], ['Waiters', 'number few']], rows.map(({key, item, isLive, isGone}) => {
+                    const who = isLive ? holdersOf(item) : !isGone ? 'on the next page' : asked.waited ? 'no waiters' : 'free';
                     return h('tr', {'data-key': key, class: isGone ? 'gone' : !(isLive && item.held) && 'free'},
                         h('td', null, link('locks', key), h('span', {class: 'narrow line'}, who)), h('td', {class: 'wide line name'}, who),
                         h('td', {class: 'number'}, isLive && item.held && since(item.holders[0].since)),

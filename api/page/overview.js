@@ -21,10 +21,10 @@ const byUrgency = (a, b) => b.queue_length - a.queue_length || (b.holders[0]?.si
 function waiting({locks, next_cursor}) {
     const {rows, button} = steady('waited', [...locks].sort(byUrgency), (each) => each.name, {most: 8});
     const others = locks.length - rows.filter((row) => row.isLive).length;
-    return h('section', null, subtitle('Locks that others wait for', button),
-        rows.length === 0 ? h('p', {class: 'quiet'}, locks.length ? `Somebody waits for ${many(locks.length, 'lock')} now.` : 'Nobody waits for a lock.')
-            : table([['Lock'], ['Held by', 'wide'], ['Held for', 'number wide'], ['First waits for', 'number'], ['Waiting', 'number few']], rows.map(({key, item, isLive}) => {
-                const who = isLive ? holdersOf(item) : next_cursor ? 'not known now' : 'nobody waits now';
+    return h('section', null, subtitle('Contended locks', button),
+        rows.length === 0 ? h('p', {class: 'quiet'}, locks.length ? `Clients are now waiting for ${many(locks.length, 'lock')}.` : 'No locks have waiters.')
+            : table([['Lock'], ['Held by', 'wide'], ['Held for', 'number wide'], ['Longest wait', 'number'], ['Waiters', 'number few']], rows.map(({key, item, isLive}) => {
+                const who = isLive ? holdersOf(item) : next_cursor ? 'unknown' : 'no waiters';
                 return h('tr', {'data-key': key, class: !isLive && 'gone'},
                     h('td', null, link('locks', key), h('span', {class: 'narrow line'}, who)), h('td', {class: 'wide line name'}, who),
                     h('td', {class: 'number wide'}, isLive && item.held && since(item.holders[0].since)),
@@ -32,11 +32,11 @@ function waiting({locks, next_cursor}) {
                     h('td', {class: 'number few'}, isLive && count(item.queue_length)));
             })),
         h('p', {class: 'below line'}, h('a', {href: to('locks')}, 'All locks'), rows.length > 0 && others > 0 && [' · ',
-            h('a', {href: to('locks', '', {waited: 'true'})}, next_cursor ? `Only ${count(waitedMax)} of those that are waited for were compared` : `${count(others)} more are waited for`)]));
+            h('a', {href: to('locks', '', {waited: 'true'})}, next_cursor ? `Only the first ${count(waitedMax)} contended locks are ranked` : `${count(others)} more with waiters`)]));
 }
 
 /** @type {Record<string, string>} */
-const endings = {expired: 'was lost: the session of its holder lapsed', broken: 'was released by force', delay_ended: 'was freed of its delay'};
+const endings = {expired: 'was released: the session expired', broken: 'was released by force', delay_ended: 'reached the end of its lock delay'};
 
 /** @param {Change} change */
 function saying({event, revision, key = '', version, lock = '', token, name = '', change = ''}) {
@@ -49,16 +49,16 @@ function saying({event, revision, key = '', version, lock = '', token, name = ''
 function latest(changes) {
     const keyOf = (/** @type {Change} */ each) => [each.revision, each.event, each.key, each.lock, each.session, each.name, each.change].join(' ');
     const {rows, button} = steady('changes', changes, keyOf, {neverGo: true, growsFreely: true});
-    return h('section', null, subtitle('What changed lately', button), rows.length === 0 ? h('p', {class: 'quiet'}, 'Nothing has changed lately.')
+    return h('section', null, subtitle('Recent changes', button), rows.length === 0 ? h('p', {class: 'quiet'}, 'No recent changes.')
         : h('table', {class: 'changes'}, h('tbody', null, rows.map(({key, item}) => h('tr', {'data-key': key},
             h('td', {class: 'when'}, item.time && clock(item.time)),
             h('td', null, saying(item), ' ', h('span', {class: 'quiet'}, signature({...item, reason: item.reason ?? item.comment}))))))));
 }
 
-const firstSteps = () => h('section', null, subtitle('Nothing is stored here yet'),
-    h('p', null, 'Try it in a terminal. This page follows.'),
+const firstSteps = () => h('section', null, subtitle('The cluster is empty'),
+    h('p', null, 'Try these commands in a terminal. This view updates automatically.'),
     command(['gavel', 'put', 'app/motd', '"Good morning"']), command(['gavel', 'lock', 'deploy', '--', 'sleep', '60']),
-    h('p', {class: 'below'}, 'Three members survive the loss of one. This starts three to play with:'), command(['gavel', 'playground']));
+    h('p', {class: 'below'}, 'A cluster of three members tolerates one failure. To start a temporary one:'), command(['gavel', 'playground']));
 
 /** @type {View<Overview>} */
 export const overview = {
@@ -77,13 +77,13 @@ export const overview = {
     },
     draw(place, {waited, changes, isEmpty}) {
         const {health, beat} = line;
-        const plain = !beat?.leader_id ? `${noLeader} Nothing can be written here.` : beat.ready ? 'The cluster works.' : 'This member does not serve yet.';
+        const plain = !beat?.leader_id ? `${noLeader} Writes are unavailable.` : beat.ready ? 'The cluster is available.' : 'This member is not ready yet.';
         return [
             title(health ? summary(health) : plain),
             health && findings(health, isEmpty),
             h('div', {class: 'beside'},
                 h('div', null, isEmpty ? firstSteps() : [
-                    waited ? waiting(waited) : h('section', null, subtitle('Locks that others wait for'), h('p', {class: 'quiet'}, lackOf('read', 'any lock'))),
+                    waited ? waiting(waited) : h('section', null, subtitle('Contended locks'), h('p', {class: 'quiet'}, lackOf('read', 'any lock'))),
                     latest(changes)]),
                 h('aside', null, health ? membersTable(health, false) : beat?.ready && [subtitle('Members'), h('p', {class: 'quiet'}, lackOf('read', 'members'))])),
         ];

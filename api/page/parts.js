@@ -18,7 +18,7 @@ export const name = (text) => h('span', {class: 'name'}, text);
 export const link = (kind, text, parameters) => h('a', {class: 'name', href: to(kind, text, parameters)}, text);
 
 /** @param {string} kind @param {string} text */
-export const wayUp = (kind, text) => h('nav', {class: 'path', 'aria-label': 'Place'}, h('a', {href: to(kind)}, text));
+export const wayUp = (kind, text) => h('nav', {class: 'path', 'aria-label': 'Breadcrumb'}, h('a', {href: to(kind)}, text));
 
 /** The whole name, to be read and copied as one. Its folders lead up. @param {string} whole @param {(folder: string) => string} wayTo */
 export function nameTitle(whole, wayTo) {
@@ -43,7 +43,7 @@ export const whose = (claim) => claim.session_name || claim.session;
 
 /** @param {ListedLock} lock */
 export function holdersOf(lock) {
-    if (lock.holders.length === 0) return lock.delay ? 'nobody, under a delay' : lock.queue_length ? 'nobody yet' : 'free';
+    if (lock.holders.length === 0) return lock.delay ? 'lock delay' : lock.queue_length ? 'not granted yet' : 'free';
     return whose(lock.holders[0]) + (lock.holder_count > 1 ? ` and ${lock.holder_count - 1} more` : '');
 }
 
@@ -71,7 +71,7 @@ export function command(words) {
     const text = words.join(' ');
     const onclick = () => {
         copied = copy(text) ? text : '';
-        announce(copied ? 'Copied.' : 'This browser does not let the page copy.');
+        announce(copied ? 'Copied.' : 'The browser denied access to the clipboard.');
         redraw();
     };
     return h('div', {class: 'command'}, h('code', null, words.map((word, i) => [i > 0 && ' ', h('span', null, word)])),
@@ -79,7 +79,7 @@ export function command(words) {
 }
 
 /** @param {string} verb @param {string} what */
-export const lackOf = (verb, what) => [name(line.access?.identity ?? 'anonymous'), ' lacks ', h('code', null, verb), ` on ${what}.`];
+export const lackOf = (verb, what) => [name(line.access?.identity ?? 'anonymous'), ' has no ', h('code', null, verb), ` permission on ${what}.`];
 
 /** The first step of a write. @param {string} text @param {() => unknown} onclick */
 export const opener = (text, onclick) => h('button', {onclick, disabled: Boolean(whyNoWrites()), 'data-key': 'opener'}, text);
@@ -89,13 +89,13 @@ export function noteInputs(note, isNeeded, isFixed) {
     /** @param {(text: string) => void} keep */
     const typing = (keep) => (/** @type {{target: HTMLInputElement}} */ {target}) => {
         const bytes = new TextEncoder().encode(target.value).length;
-        target.setCustomValidity(bytes > 256 ? 'It may have 256 bytes.' : '');
+        target.setCustomValidity(bytes > 256 ? 'Use at most 256 bytes.' : '');
         keep(target.value);
         redraw();
     };
     // Enter opened the form, so it must not carry out the act as well.
     return h('p', {class: 'pair', onkeydown: (/** @type {KeyboardEvent} */ event) => event.key === 'Enter' && event.preventDefault()},
-        h('label', null, isNeeded ? 'Why' : 'Why (others will see it)', h('input', {
+        h('label', null, isNeeded ? 'Reason' : 'Reason (optional, visible to others)', h('input', {
             name: 'reason', value: note.reason, required: isNeeded, readonly: isFixed, autocomplete: 'off', oninput: typing((text) => { note.reason = text; })})),
         h('label', {class: 'short'}, 'Your name', h('input', {
             name: 'author', value: author.get(), readonly: isFixed, autocomplete: 'off', oninput: typing(author.set)})));
@@ -113,8 +113,8 @@ export function filter(prefix, wayTo, button, words) {
         clearTimeout(typingPause);
         typingPause = setTimeout(() => target.isConnected && location.replace(wayTo(target.value)), 200);
     };
-    return h('form', {class: 'filter', role: 'search', 'aria-label': 'This list', 'data-key': `filter ${wayTo('').split('?')[0]}`, onsubmit: (event) => event.preventDefault()},
-        h('label', {for: 'prefix'}, 'Begins with'),
+    return h('form', {class: 'filter', role: 'search', 'aria-label': 'Filter this list', 'data-key': `filter ${wayTo('').split('?')[0]}`, onsubmit: (event) => event.preventDefault()},
+        h('label', {for: 'prefix'}, 'Prefix'),
         h('input', {id: 'prefix', value: prefix, autocomplete: 'off', spellcheck: 'false', autocapitalize: 'off', oninput}),
         h('span', {class: 'slot'}, button), h('span', {class: 'quiet'}, words));
 }

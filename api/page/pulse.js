@@ -19,15 +19,15 @@ export const line = {
 };
 
 // A member that is cut off cannot tell whether the others have one.
-export const noLeader = 'No leader is in reach.';
+export const noLeader = 'No leader is reachable.';
 
 export const isSilent = () => line.trouble?.code === 'no-answer';
 
 /** Empty: a button that writes may be pressed. */
 export function whyNoWrites() {
-    if (line.trouble || !line.beat) return `${location.host} ${isSilent() ? 'does not answer' : 'tells no news'}, so nothing can be changed here.`;
-    if (otherCluster(line.beat.cluster_id)) return 'This is another cluster than the link means, so nothing can be changed here.';
-    return line.beat.leader_id ? '' : `${noLeader} Nothing can be changed here.`;
+    if (line.trouble || !line.beat) return `${location.host} ${isSilent() ? 'is not responding' : 'is not sending updates'}, so changes are disabled.`;
+    if (otherCluster(line.beat.cluster_id)) return 'This link is for a different cluster, so changes are disabled.';
+    return line.beat.leader_id ? '' : `${noLeader} Changes are disabled.`;
 }
 
 /** @param {string} realm @param {string} verb @param {string} [name] @returns {Promise<boolean>} */
@@ -38,14 +38,14 @@ function setTrouble(trouble) {
     const wasSilent = isSilent();
     line.trouble = trouble;
     holdAges(trouble !== null);
-    if (isSilent() !== wasSilent) announce(`${location.host} ${wasSilent ? 'answers again' : 'does not answer'}.`);
+    if (isSilent() !== wasSilent) announce(`${location.host} ${wasSilent ? 'is responding again' : 'is not responding'}.`);
 }
 
 /** @param {Beat} beat */
 function hearBeat(beat) {
     setTrouble(null);
     if (line.beat && !line.beat.leader_id !== !beat.leader_id) {
-        announce(beat.leader_id ? 'There is a leader again.' : `${noLeader} Nothing can be changed here.`);
+        announce(beat.leader_id ? 'A leader is reachable again.' : `${noLeader} Changes are disabled.`);
     }
     line.beat = beat;
     setClock(beat.time);

@@ -12,13 +12,13 @@ import {count, lasting, milliseconds, now} from './words.js';
 /** It decides whether to wait, to call somebody, or to act. @param {string} session */
 export function lifeOf(session) {
     const lease = line.leases.get(session);
-    if (!line.beat?.leader_id || (lease && !lease.expires_in)) return 'Not known: only a leader can tell, and this member reaches none.';
-    if (!lease?.expires_in) return 'The leader is being asked.';
+    if (!line.beat?.leader_id || (lease && !lease.expires_in)) return 'Unknown: this member cannot reach a leader.';
+    if (!lease?.expires_in) return 'Checking with the leader…';
     const ttl = milliseconds(lease.ttl);
     const left = milliseconds(lease.expires_in) - Math.max(0, now() - lease.at);
     // Clients renew after a third of the time. A new leader gives every session its whole time, dead ones too.
-    if (ttl - left < ttl * 0.6) return `Its session was renewed ${lasting(ttl - left)} ago. It lapses after ${lasting(ttl)} of silence.`;
-    return h('b', {class: 'fading'}, `Silent for ${lasting(ttl - left)}. Its session lapses in ${lasting(left)}.`);
+    if (ttl - left < ttl * 0.6) return `Session renewed ${lasting(ttl - left)} ago. Its TTL is ${lasting(ttl)}.`;
+    return h('b', {class: 'fading'}, `No keep-alive for ${lasting(ttl - left)}. The session expires in ${lasting(left)}.`);
 }
 
 /** @param {object} metadata */
@@ -30,7 +30,7 @@ function locksOf(heading, names, total) {
     const {rows, button} = steady(heading, names, (each) => each, {most: 200});
     return h('section', null, subtitle(heading, button),
         rows.length > 0 && h('table', null, h('tbody', null, rows.map(({key, isGone}) => h('tr', {'data-key': key, class: isGone && 'gone'}, h('td', null, link('locks', key)))))),
-        h('p', {class: 'below'}, total ? `${count(total)} in all.` : 'No lock.'));
+        h('p', {class: 'below'}, total ? `${count(total)} in total.` : 'None.'));
 }
 
 /** @type {View<{session: Session | null}>} */
@@ -41,10 +41,10 @@ export const sessionView = {
     draw: ({name: id}, {session}) => [
         wayUp('locks', 'Locks'),
         h('h1', {tabindex: -1, class: 'name'}, h('b', null, session?.name || id)),
-        !session ? h('p', {class: 'lead'}, `There is no session ${id}. If there was, it has ended, and with it what it held.`) : [
-            facts([['Is it alive', lifeOf(id)], ['Session', name(id)], session.identity ? ['Identity', name(session.identity)] : false,
-                ['Lapses after', `${lasting(milliseconds(session.ttl))} of silence`], ['Keys that go with it', session.keys],
-                Object.keys(session.metadata).length > 0 && ['It says', metadataOf(session.metadata)]]),
-            locksOf('What it holds', session.held, session.held_count), locksOf('What it waits for', session.waiting, session.waiting_count)],
+        !session ? h('p', {class: 'lead'}, `Session ${id} does not exist. It may have expired or been closed, which releases its locks.`) : [
+            facts([['Status', lifeOf(id)], ['Session', name(id)], session.identity ? ['Identity', name(session.identity)] : false,
+                ['TTL', lasting(milliseconds(session.ttl))], ['Ephemeral keys', session.keys],
+                Object.keys(session.metadata).length > 0 && ['Metadata', metadataOf(session.metadata)]]),
+            locksOf('Locks held', session.held, session.held_count), locksOf('Locks requested', session.waiting, session.waiting_count)],
     ],
 };

@@ -6,7 +6,7 @@
  * @typedef {{kind: string, name: string, query: URLSearchParams}} Place
  *
  * @typedef {{time: string, cluster_id: string, cluster_name?: string, leader_id: number, ready: boolean}} Beat
- * @typedef {{level: string, code: string, who: string, what: string, advice: string}} Finding
+ * @typedef {{level: string, code: string, who: string, what: string, advice: string, alarm?: string}} Finding
  * @typedef {{member_id: number, name: string, role: string, wants_vote: boolean, heard: boolean,
  *     last_heard?: string, lag?: number, peer_address: string, client_address?: string, version?: string}} Member
  * @typedef {{member_id: number, leader_id: number, newest_epoch: number, voters: number, alive: number,

@@ -26,9 +26,9 @@ export function caller() {
         redraw();
         document.getElementById('token')?.focus();
     };
-    return h('p', {class: 'caller quiet'}, 'As ', h('span', {class: 'name'}, line.access.identity), ' · ', token.get()
-        ? h('button', {class: 'plain', onclick: () => use('')}, 'Forget the token')
-        : h('button', {class: 'plain', onclick: ask}, 'Give a token'));
+    return h('p', {class: 'caller quiet'}, 'Identity: ', h('span', {class: 'name'}, line.access.identity), ' · ', token.get()
+        ? h('button', {class: 'plain', onclick: () => use('')}, 'Sign out')
+        : h('button', {class: 'plain', onclick: ask}, 'Sign in'));
 }
 
 /** Empty: the view can be shown. @param {Problem | null} unread */
@@ -36,9 +36,9 @@ function whyAsked(unread) {
     const refusal = [line.trouble, unread].find((each) => each?.status === 401) ?? (line.trouble?.status === 403 ? line.trouble : null);
     // Until anonymous is narrowed, a member takes a wrong token for none.
     const isIgnored = line.access?.enabled && line.access.identity === 'anonymous';
-    if (token.get() && (refusal?.status === 401 || isIgnored)) return 'This cluster does not know that token. It may be mistyped, revoked or expired.';
-    if (refusal && token.get()) return `That token may read nothing here. ${refusal.inWords}`;
-    return refusal || (isWanted && !isSilent()) ? 'This cluster has access control. The page shows what your token may see.' : '';
+    if (token.get() && (refusal?.status === 401 || isIgnored)) return 'The access token is not valid. It may be mistyped, revoked or expired.';
+    if (refusal && token.get()) return `This access token has no read permissions. ${refusal.inWords}`;
+    return refusal || (isWanted && !isSilent()) ? 'Access control is enabled. The web UI shows only what your access token permits.' : '';
 }
 
 /** Null: no token is needed. @param {Problem | null} unread */
@@ -57,10 +57,10 @@ export function signIn(unread) {
         redraw();
         focusHeading();
     };
-    return h('div', {'data-key': 'sign in', onkeydown: (/** @type {KeyboardEvent} */ event) => event.key === 'Escape' && goOn()}, title('A token is needed'), h('p', {class: 'lead', role: 'alert'}, why),
-        h('form', {class: 'filter', onsubmit}, h('label', {for: 'token'}, 'Token'),
-            h('input', {id: 'token', type: 'password', required: true, autocomplete: 'off', pattern: '\\s*[!-~]+\\s*', title: 'One word, as gavel token create prints it'}),
-            h('button', {class: 'main'}, 'Use it'), isWanted && h('button', {type: 'button', onclick: goOn}, 'Go on without')),
-        h('p', {class: 'quiet'}, 'This tab keeps it until it is closed. ', !isSecureContext && 'This connection has no TLS, so others on the way can read it. ', 'An operator makes one so:'),
+    return h('div', {'data-key': 'sign in', onkeydown: (/** @type {KeyboardEvent} */ event) => event.key === 'Escape' && goOn()}, title('Authentication required'), h('p', {class: 'lead', role: 'alert'}, why),
+        h('form', {class: 'filter', onsubmit}, h('label', {for: 'token'}, 'Access token'),
+            h('input', {id: 'token', type: 'password', required: true, autocomplete: 'off', pattern: '\\s*[!-~]+\\s*', title: 'An access token, as printed by gavel token create'}),
+            h('button', {class: 'main'}, 'Sign in'), isWanted && h('button', {type: 'button', onclick: goOn}, 'Cancel')),
+        h('p', {class: 'quiet'}, 'The token is stored in this tab until you close it. ', !isSecureContext && 'This connection does not use TLS, so the token can be intercepted. ', 'An administrator can create one with:'),
         command(['gavel', 'token', 'create', 'IDENTITY']));
 }

@@ -34,7 +34,7 @@ export function steady(name, items, keyOf, {most = Infinity, isCut = false, grow
         focusHeading();
     };
     const isDue = fresh > 0 || rows.some((row) => !row.isLive && !neverGo);
-    return {rows, fresh, button: isDue && h('button', {type: 'button', class: 'plain renew', onclick: renew}, fresh ? `${count(fresh)} new` : 'Tidy up')};
+    return {rows, fresh, button: isDue && h('button', {type: 'button', class: 'plain renew', onclick: renew}, fresh ? `${count(fresh)} new` : 'Refresh')};
 }
 
 export function renewAll() {

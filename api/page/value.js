@@ -87,14 +87,14 @@ export function shownValue(value) {
     if (text !== null && bytes.length <= plainMax) {
         const isLaidOut = /^application\/([^;]*\+)?json *(;|$)/i.test(type) && !text.trim().includes('\n') && text.length > 60;
         return h('div', null, stored(isLaidOut ? layOut(text) : text),
-            h('p', {class: 'quiet'}, isLaidOut ? 'Laid out to be read; stored on one line.' : text === '' ? 'The value is empty.' : text.includes('\r\n') && 'It has lines that end with CR LF.'));
+            h('p', {class: 'quiet'}, isLaidOut ? 'Formatted for display; stored as one line.' : text === '' ? 'The value is empty.' : text.includes('\r\n') && 'The value contains CR LF line endings.'));
     }
     const open = () => {
         opened.add(key);
         redraw();
     };
     return h('div', null,
-        h('p', null, `${size(bytes.length)} of `, h('bdi', null, type), text === null ? ', no text. ' : '. ',
-            h('button', {class: 'plain', onclick: () => save(value)}, 'Save it as a file'), !opened.has(key) && [' · ', h('button', {class: 'plain', onclick: open}, 'Show it here')]),
-        opened.has(key) && [stored(text ?? dump(bytes.subarray(0, dumpedMax))), text === null && bytes.length > dumpedMax && h('p', {class: 'quiet'}, `The first ${size(dumpedMax)}.`)]);
+        h('p', null, `${size(bytes.length)} of `, h('bdi', null, type), text === null ? ' (binary). ' : '. ',
+            h('button', {class: 'plain', onclick: () => save(value)}, 'Download'), !opened.has(key) && [' · ', h('button', {class: 'plain', onclick: open}, 'Show value')]),
+        opened.has(key) && [stored(text ?? dump(bytes.subarray(0, dumpedMax))), text === null && bytes.length > dumpedMax && h('p', {class: 'quiet'}, `Showing the first ${size(dumpedMax)}.`)]);
 }

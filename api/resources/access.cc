@@ -35,11 +35,12 @@ Result<RightAsked, Problem> parse_right_asked(const Call& call) {
     }
     const auto* word = call.parameters.find("realm");
     const auto realm = word != nullptr ? realm_called(*word) : std::nullopt;
-    if (!realm) return bad_parameter("realm", "is config, locks or members");
+    if (!realm) return bad_parameter("realm", "must be config, locks or members");
     const auto* verb = call.parameters.find("verb");
     const statemachine::Verbs verbs = verb != nullptr ? verb_called(*verb) : 0;
     if ((verbs & verbs_of(*realm)) == 0) {
-        return bad_parameter("verb", "of " + *word + " is " + any_of_words(verbs_of(*realm)));
+        return bad_parameter("verb",
+                             "for " + *word + ", must be " + any_of_words(verbs_of(*realm)));
     }
     const auto* given = call.parameters.find("name");
     const std::string name = given != nullptr ? *given : "";
@@ -75,7 +76,8 @@ Response right_explained(const Call& call, const RightAsked& asked, const RightF
     JsonWriter json;
     json.open('{').text("identity", name).flag("allowed", grant.has_value());
     if (!grant) {
-        json.text("detail", name + " lacks " + missing_text(*found.rights->denial({&need, 1}, 0)));
+        json.text("detail", name + " lacks the permission " +
+                                missing_text(*found.rights->denial({&need, 1}, 0)));
     } else {
         json.text("policy", grant->policy->name);
         if (grant->rule != nullptr) write_rule(json.key("rule"), *grant->rule);
@@ -114,11 +116,14 @@ void enable_access(const CallPtr& call) {
     look_at_status(call, [](const CallPtr& back, const Status& status) {
         const bool needs_tls = back->services.options.access.peers_need_tls;
         if (const auto name = plain_member_elsewhere(status, needs_tls); !name.empty()) {
-            return respond(back,
-                           {ProblemCode::access_refused,
-                            "members believe each other about who calls, and " + name +
-                                " is not on loopback: give every member --peer-tls require first",
-                            R"(,"reason":"plain-members")"});
+            return respond(
+                back,
+                {ProblemCode::access_refused,
+                 "access control requires authenticated connections between members, because " +
+                     name +
+                     " is not on a loopback address; start every member with --peer-tls require "
+                     "first",
+                 R"(,"reason":"plain-members")"});
         }
         execute(back, statemachine::ChangeAccess{statemachine::EnableAccess{}}, switched_on);
     });

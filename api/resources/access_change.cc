@@ -14,7 +14,7 @@ Response access_changed(const Call& call, const Executed& executed) {
     if (const auto* failed = std::get_if<statemachine::PreconditionFailed>(&executed.outcome)) {
         Problem problem = to_problem(executed.outcome);
         problem.detail = failed->present == 0
-                             ? "there is no " + call.name
+                             ? "not found: " + call.name
                              : call.name + " is at revision " + std::to_string(failed->present);
         return problem_response(call, refusal(call, executed, std::move(problem)));
     }

@@ -68,7 +68,7 @@ private:
         timer_.reset();
         if (has_begun_) return call_->end_stream();
         respond(call_, {ProblemCode::overloaded,
-                        "the state could not be read; ask again, or ask another member"});
+                        "the state could not be read; retry, or use another member"});
     }
 
     CallPtr call_;
@@ -118,7 +118,8 @@ void get_backup(const CallPtr& call) {
     }
     auto place = call->services.backups.take();
     if (place == nullptr) {
-        return respond(call, {ProblemCode::overloaded, "as many backups as may be are under way"});
+        return respond(call, {ProblemCode::overloaded,
+                              "too many backups are in progress on this member; retry later"});
     }
     if (!needs_read) return copy(call, 0, options->timeout, std::move(place));
     query(

@@ -43,12 +43,12 @@ Result<statemachine::PutKey, Problem> parse_put(Call& call) {
     }
     auto& body = call.request.body;
     if (body.size() > statemachine::value_bytes_max) {
-        return Problem{ProblemCode::body_too_large, "a value has at most 1 MiB"};
+        return Problem{ProblemCode::body_too_large, "a value must not exceed 1 MiB"};
     }
     if (is_json_type(command.content_type) && !is_json(body)) {
         return Problem{ProblemCode::value_not_json,
-                       std::string("Content-Type says JSON, the body is ") +
-                           (body.empty() ? "missing" : "not")};
+                       std::string("Content-Type declares JSON, but the body is ") +
+                           (body.empty() ? "missing" : "not valid JSON")};
     }
     auto condition = precondition_of(call);
     if (!condition) return condition.error();
@@ -58,7 +58,7 @@ Result<statemachine::PutKey, Problem> parse_put(Call& call) {
     command.guard = *std::move(guard);
     if (const auto* session = call.parameters.find("session")) {
         const auto id = parse_session_id(*session);
-        if (!id || *id == 0) return bad_parameter("session", "is not a session id such as s123");
+        if (!id || *id == 0) return bad_parameter("session", "must be a session ID such as s123");
         command.session = *id;
     }
     auto note = note_of(call);
@@ -228,7 +228,7 @@ void get_past_key(const CallPtr& call, const ReadOptions& options, KeyConditions
 
 Problem in_the_future(Revision asked, Revision newest) {
     return {ProblemCode::future_revision,
-            "revision " + std::to_string(asked) + " is yet to come: the newest is " +
+            "revision " + std::to_string(asked) + " is in the future; the current revision is " +
                 std::to_string(newest),
             ",\"revision\":" + std::to_string(newest)};
 }
@@ -243,7 +243,7 @@ void get_key(const CallPtr& call) {
     const auto revision = call->parameters.number("revision");
     if (!revision) return respond(call, revision.error());
     if (*revision) {
-        if (*wait) return respond(call, bad_parameter("wait", "is of no use with revision"));
+        if (*wait) return respond(call, bad_parameter("wait", "cannot be combined with revision"));
         return get_past_key(call, *options, *std::move(conditions), **revision);
     }
     if (wait->value_or(std::chrono::milliseconds(0)).count() > 0 && conditions->if_none_match) {
@@ -290,7 +290,7 @@ void delete_key(const CallPtr& call) {
     // What a condition is about is one key.
     if (condition->kind != statemachine::Precondition::Kind::none) {
         return respond(call, {ProblemCode::bad_header,
-                              "a recursive delete takes neither If-Match nor If-None-Match"});
+                              "a recursive delete does not support If-Match or If-None-Match"});
     }
     execute(call,
             statemachine::DeletePrefix{.key = call->name,

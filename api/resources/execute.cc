@@ -282,7 +282,8 @@ std::optional<Problem> bad_idempotency_key(const Call& call) {
          is_visible_ascii(*key))) {
         return std::nullopt;
     }
-    return Problem{ProblemCode::bad_header, "Idempotency-Key is 1 to 255 visible ASCII characters"};
+    return Problem{ProblemCode::bad_header,
+                   "Idempotency-Key must have 1 to 255 visible ASCII characters"};
 }
 
 void execute(const CallPtr& call, statemachine::Command command, Finish finish) {

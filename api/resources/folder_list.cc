@@ -109,9 +109,9 @@ Response children_listed(const Call& call, const Children& children) {
 
 void list_folder(const CallPtr& call) {
     if (*call->parameters.find("delimiter") != "/")
-        return respond(call, bad_parameter("delimiter", "is / or absent"));
+        return respond(call, bad_parameter("delimiter", "must be / or omitted"));
     if (call->parameters.find("revision") != nullptr)
-        return respond(call, bad_parameter("revision", "does not go with delimiter"));
+        return respond(call, bad_parameter("revision", "cannot be combined with delimiter"));
     const auto prefix = prefix_of(*call);
     if (!prefix) return respond(call, prefix.error());
     const auto page = page_of_names(*call, *prefix);

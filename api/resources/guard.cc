@@ -33,15 +33,17 @@ std::optional<Unfit> read_parameters(std::string_view text, statemachine::Guard&
         if (more) text.remove_prefix(end + 1);
         if (one.starts_with(token_is) && !token) {
             token = parse_number(one.substr(token_is.size()));
-            if (!token) return Unfit{"the token is not a whole number below 2^53"};
+            if (!token) return Unfit{"the fencing token must be a non-negative integer below 2^53"};
         } else if (one.starts_with(session_is) && into.session == 0) {
             into.session = parse_session_id(one.substr(session_is.size())).value_or(0);
-            if (into.session == 0) return Unfit{"the session is not the id of one, such as s123"};
+            if (into.session == 0) return Unfit{"the session must be a session ID such as s123"};
         } else {
-            return Unfit{"is not NAME;token=N: the parameters are token and session, each once"};
+            return Unfit{
+                "must have the form NAME;token=N; the only parameters are token and session, each "
+                "at most once"};
         }
     }
-    if (!token) return Unfit{"is not NAME;token=N: there is no token"};
+    if (!token) return Unfit{"must have the form NAME;token=N; the fencing token is missing"};
     into.token = *token;
     return std::nullopt;
 }
@@ -52,14 +54,14 @@ Result<statemachine::Guard, Unfit> parse_guard(std::string_view text) {
     static_assert(fields_of<statemachine::Guard> == 3);
     const auto semicolon = text.find(';');
     if (semicolon == std::string_view::npos) {
-        return Unfit{"is not NAME;token=N: there is no token"};
+        return Unfit{"must have the form NAME;token=N; the fencing token is missing"};
     }
     const auto encoded = without_blanks(text.substr(0, semicolon));
     if (!std::ranges::all_of(encoded, stands_for_itself)) {
-        return Unfit{"the lock's name has a character that is to be percent-encoded"};
+        return Unfit{"the lock name contains a character that must be percent-encoded"};
     }
     auto name = decode_name(encoded);
-    if (!name) return Unfit{"the lock's name: " + name.error().why};
+    if (!name) return Unfit{"the lock name " + name.error().why};
 
     statemachine::Guard guard{.lock = *std::move(name)};
     if (const auto unfit = read_parameters(text.substr(semicolon + 1), guard)) return *unfit;

@@ -6,9 +6,10 @@
 #include <deque>
 #include <utility>
 
+#include "alarms/catalogue.h"
+#include "alarms/queries.h"
 #include "api/durations.h"
 #include "api/resources/resources.h"
-#include "doctor/alarms.h"
 #include "doctor/examination.h"
 
 namespace gavel::api {
@@ -84,15 +85,8 @@ MemberStatus own_account(const Call& call, const Status& status) {
 
 // That a member is missing is found once, and not again in the alarms of all others.
 void drop_alarms_of_silence(MemberStatus& account, const KnownMember& missing) {
-    std::erase_if(account.alarms, [&](const std::string& alarm) {
-        return doctor::is_alarm_of_silence(alarm, missing.id);
-    });
-}
-
-bool misses(const MemberStatus& one, const MemberStatus& other) {
-    return std::ranges::any_of(one.alarms, [&](const std::string& alarm) {
-        return doctor::is_alarm_of_silence(alarm, other.id);
-    });
+    std::erase_if(account.alarms,
+                  [&](const Alarm& alarm) { return reports_unreachable(alarm, missing.id); });
 }
 
 // `accounts` keeps what the picture points to.
@@ -118,7 +112,8 @@ doctor::Picture picture_of(const Call& call, const Status& status,
     }
     for (const MemberStatus& one : accounts) {
         for (const MemberStatus& other : accounts) {
-            if (one.id < other.id && misses(one, other) && misses(other, one))
+            if (one.id < other.id && reports_unreachable(one.alarms, other.id) &&
+                reports_unreachable(other.alarms, one.id))
                 picture.apart.emplace(one.id, other.id);
         }
     }
@@ -133,7 +128,7 @@ std::vector<Finding> findings_in(const doctor::Picture& picture) {
     for (const KnownMember& member : picture.members) {
         if (member.is_heard() || !member.last_contact) continue;
         examination.add({Finding::Level::problem, "member-unreachable", member.name,
-                         picture.best->name + " does not hear from it",
+                         picture.best->name + " cannot reach this member",
                          doctor::advice_on_unreachable(member)});
     }
     examination.contact();
@@ -176,6 +171,7 @@ std::string health_json(const Call& call, const Status& status) {
     for (const Finding& finding : findings_in(picture)) {
         json.open('{').text("level", doctor::to_string(finding.level)).text("code", finding.code);
         json.text("who", finding.who).text("what", finding.what).text("advice", finding.advice);
+        if (finding.alarm) json.text("alarm", definition_of(*finding.alarm).name);
         json.close('}');
     }
     return json.close(']').close('}').take();

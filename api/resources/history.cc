@@ -95,7 +95,7 @@ Response render_changes(const Call& call, const std::string& key, const Changes&
     const auto& [changes, more, oldest, remembered] = read.changes;
     if (!remembered) {
         return problem_response(call, {ProblemCode::key_not_found,
-                                       "there is no such key, and nothing is kept of its past"});
+                                       "the key does not exist and has no retained history"});
     }
     if (read.is_foreign) return problem_response(call, foreign_cursor());
     JsonWriter json;
@@ -198,10 +198,10 @@ void compare(const CallPtr& call, const std::string& key) {
     if (!from) return respond(call, from.error());
     const auto to = call->parameters.number("to");
     if (!to) return respond(call, to.error());
-    if (!*from) return respond(call, bad_parameter("to", "is of no use without from"));
+    if (!*from) return respond(call, bad_parameter("to", "requires the from parameter"));
     for (const auto* name : {"limit", "cursor", "keys_only"}) {
         if (call->parameters.find(name) != nullptr) {
-            return respond(call, bad_parameter(name, "is of no use with from"));
+            return respond(call, bad_parameter(name, "cannot be combined with from"));
         }
     }
     call->pass.needs.push_back(need_of_history(key, statemachine::Need::Kind::name,
@@ -222,7 +222,7 @@ void compare(const CallPtr& call, const std::string& key) {
 
 Result<std::string, Problem> key_of_history(const Call& call) {
     const auto* key = call.parameters.find("key");
-    if (key == nullptr) return bad_parameter("key", "is needed");
+    if (key == nullptr) return bad_parameter("key", "is required");
     if (const auto unfit = check_name(*key)) return bad_parameter("key", unfit->why);
     return *key;
 }

@@ -19,7 +19,7 @@ Problem violation(const Call& call, const PutOfCommand& put, const SchemaBook::V
     key.text(put.key);
     if (!may_see_schema_of(call, put.key)) {
         return {ProblemCode::schema_violation,
-                "the value of '" + std::string(put.key) + "' does not fit its schema",
+                "the value of '" + std::string(put.key) + "' violates its schema",
                 ",\"key\":" + key.take(), std::string(partial_field)};
     }
     JsonWriter json;
@@ -28,12 +28,12 @@ Problem violation(const Call& call, const PutOfCommand& put, const SchemaBook::V
     JsonWriter violations;
     write_violations(violations, verdict.reasons);
     const auto& first = verdict.reasons.front();
-    // A judge that gives up says a whole sentence.
-    const bool has_subject = first.text.starts_with("it ") || first.text.starts_with("the ");
-    const std::string subject = first.pointer.empty() ? "it " : "what is at " + first.pointer + ' ';
+    // Every reason is a predicate whose subject is the value at the reason's pointer.
+    const std::string subject =
+        first.pointer.empty() ? "the value " : "the value at " + first.pointer + ' ';
     return {ProblemCode::schema_violation,
-            "the value of '" + std::string(put.key) + "' does not fit the schema of '" +
-                verdict.schema->prefix + "': " + (has_subject ? "" : subject) + first.text,
+            "the value of '" + std::string(put.key) + "' violates the schema for '" +
+                verdict.schema->prefix + "': " + subject + first.text,
             ",\"key\":" + key.take() + ",\"schema\":" + json.take() +
                 ",\"violations\":" + violations.take()};
 }

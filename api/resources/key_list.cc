@@ -45,7 +45,7 @@ Result<ListAsked, Problem> parse_list(const Call& call) {
     const auto revision = call.parameters.number("revision");
     if (!revision) return revision.error();
     if (*revision && page->revision && *revision != page->revision) {
-        return bad_parameter("revision", "is not that of the cursor");
+        return bad_parameter("revision", "must match the revision of the cursor");
     }
     if (!page->revision) page->revision = *revision;
     return ListAsked{*std::move(prefix), *std::move(page), *keys_only};

@@ -21,16 +21,16 @@ Result<HandOverWish, Problem> parse_wish(const Call& call) {
     for (const auto& field : *fields) {
         const bool is_successor = field.name == "member_id";
         if (!is_successor && field.name != "instead_of") {
-            return bad_field(field.name, "there is no such field; there are: member_id instead_of");
+            return bad_field(field.name, "unknown field; valid fields: member_id, instead_of");
         }
         const auto id = parse_member_id(field.raw);
         if (field.kind != JsonField::Kind::number || !id) {
-            return bad_field(field.name, "is not a member's id, 1 to 65535");
+            return bad_field(field.name, "must be a member ID from 1 to 65535");
         }
         (is_successor ? wish.to : wish.instead_of) = *id;
     }
     if (wish.to != 0 && wish.instead_of != 0) {
-        return bad_field("instead_of", "is of no use where member_id is given");
+        return bad_field("instead_of", "cannot be combined with member_id");
     }
     return wish;
 }
@@ -49,8 +49,8 @@ std::optional<Problem> check_named(const Status& status, MemberNumber id, bool f
         return Problem{ProblemCode::member_not_found, "there is no member " + std::to_string(id)};
     }
     if (!is_voter(status, id)) {
-        return Problem{ProblemCode::cannot_lead,
-                       "member " + std::to_string(id) + " (" + view->member.name + ") has no vote"};
+        return Problem{ProblemCode::cannot_lead, "member " + std::to_string(id) + " (" +
+                                                     view->member.name + ") is not a voter"};
     }
     if (id == status.leader_id || force) return std::nullopt;
     auto unfit = why_not_live(status, view->member);
@@ -65,7 +65,7 @@ std::optional<Problem> check_anyone(const Status& status, MemberNumber instead_o
         status.epochs.front().members,
         [&](const auto& member) { return member.role == Role::voter && member.id != from; });
     if (another) return std::nullopt;
-    return Problem{ProblemCode::cannot_lead, "no other member has a vote"};
+    return Problem{ProblemCode::cannot_lead, "the cluster has no other voter"};
 }
 
 void answer(const CallPtr& call, MemberNumber wanted, const HandOverResult& result) {
@@ -76,10 +76,11 @@ void answer(const CallPtr& call, MemberNumber wanted, const HandOverResult& resu
     }
     auto problem = to_problem(std::get<Failure>(result), false);
     if (problem.code == ProblemCode::timed_out) {
-        problem.detail = wanted != 0 ? "member " + std::to_string(wanted) + " does not lead yet"
-                                     : "no other member leads yet";
+        problem.detail = wanted != 0
+                             ? "member " + std::to_string(wanted) + " has not become the leader yet"
+                             : "no other member has become the leader yet";
         const auto leader = call->services.gateway.leader();
-        if (leader != 0) problem.detail += "; member " + std::to_string(leader) + " does";
+        if (leader != 0) problem.detail += "; the leader is member " + std::to_string(leader) + "";
     }
     respond(call, problem);
 }

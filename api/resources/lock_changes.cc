@@ -37,8 +37,7 @@ struct LockWish {
 std::optional<Problem> read_session(const JsonField& field, SessionId& into) {
     const auto id =
         field.kind == JsonField::Kind::text ? parse_session_id(field.text) : std::nullopt;
-    if (!id || *id == 0)
-        return bad_field("session", "is not the id of a session, such as \"s123\"");
+    if (!id || *id == 0) return bad_field("session", "must be a session ID such as \"s123\"");
     into = *id;
     return std::nullopt;
 }
@@ -58,7 +57,7 @@ std::optional<Problem> read_session_option(const Call& call, const JsonField& fi
         into.lock_delay = delay->count();
         return std::nullopt;
     }
-    if (field.kind != JsonField::Kind::text) return bad_field(field.name, "is not a text");
+    if (field.kind != JsonField::Kind::text) return bad_field(field.name, "must be a string");
     if (const auto invalid = check_label(field.text)) return bad_field(field.name, invalid->why);
     into.session_name = field.text;
     return std::nullopt;
@@ -68,7 +67,7 @@ std::optional<Problem> forbid_session_options(const std::vector<JsonField>& fiel
                                               SessionId session) {
     const auto option = std::ranges::find_if(fields, is_session_option);
     if (session == 0 || option == fields.end()) return std::nullopt;
-    return bad_field(option->name, "applies only to a session that the acquire opens with a ttl");
+    return bad_field(option->name, "applies only when the request creates a session with ttl");
 }
 
 // Reads "mode" and "limit"; `handled` tells whether it was one of them.
@@ -76,10 +75,10 @@ std::optional<Problem> read_wish(const Call& call, const JsonField& field, LockW
                                  bool& handled) {
     handled = field.name == "mode" || field.name == "limit";
     if (field.name == "mode") {
-        if (field.kind != JsonField::Kind::text) return bad_field("mode", "is not a text");
+        if (field.kind != JsonField::Kind::text) return bad_field("mode", "must be a string");
         if (field.text != "exclusive" && field.text != "shared") {
             return Problem{ProblemCode::unsupported_mode,
-                           "the modes are \"exclusive\" and \"shared\""};
+                           "the mode must be \"exclusive\" or \"shared\""};
         }
         into.mode = field.text == "shared" ? LockMode::shared : LockMode::exclusive;
     } else if (field.name == "limit") {
@@ -87,7 +86,7 @@ std::optional<Problem> read_wish(const Call& call, const JsonField& field, LockW
         const auto limit =
             field.kind == JsonField::Kind::number ? parse_number(field.raw) : std::nullopt;
         if (!limit || *limit == 0 || *limit > limit_max) {
-            return bad_field("limit", "is not a number from 1 to " + std::to_string(limit_max));
+            return bad_field("limit", "must be an integer from 1 to " + std::to_string(limit_max));
         }
         into.limit = *limit;
     }
@@ -97,7 +96,7 @@ std::optional<Problem> read_wish(const Call& call, const JsonField& field, LockW
 // A limit alone says that the lock is shared.
 Result<Wanted, Problem> wanted_of(LockWish wish) {
     if (wish.limit && wish.mode == LockMode::exclusive) {
-        return bad_field("limit", "does not go with the mode \"exclusive\"");
+        return bad_field("limit", "cannot be combined with the mode \"exclusive\"");
     }
     const LockMode otherwise = wish.limit ? LockMode::shared : LockMode::exclusive;
     return Wanted{std::move(wish.name), wish.mode.value_or(otherwise), wish.limit.value_or(0)};
@@ -113,7 +112,7 @@ Result<std::optional<milliseconds>, Problem> ttl_of(const Call& call) {
     const auto& options = call.services.options;
     auto ttl = call.parameters.duration("ttl", options.ttl_max);
     if (ttl && *ttl && **ttl < options.ttl_min) {
-        return bad_parameter("ttl", "is at least " + format_duration(options.ttl_min));
+        return bad_parameter("ttl", "must be at least " + format_duration(options.ttl_min));
     }
     return ttl;
 }
@@ -122,7 +121,7 @@ Result<milliseconds, Problem> leave_after_of(const Call& call) {
     const auto time = call.parameters.duration("leave_after", leave_after_max);
     if (!time) return time.error();
     if (*time && **time < leave_after_min)
-        return bad_parameter("leave_after", "is at least " + format_duration(leave_after_min));
+        return bad_parameter("leave_after", "must be at least " + format_duration(leave_after_min));
     return time->value_or(milliseconds(0));
 }
 
@@ -152,18 +151,19 @@ Result<statemachine::AcquireLock, Problem> parse_acquire(const Call& call) {
             if (auto problem = read_session_option(call, field, command))
                 return *std::move(problem);
         } else if (auto unfit = read_lock_detail(
-                       field, "session session_name lock_delay mode limit", command.details)) {
+                       field, "session, session_name, lock_delay, mode, limit", command.details)) {
             return *std::move(unfit);
         }
     }
     if (auto problem = forbid_session_options(fields, command.session)) return *std::move(problem);
     if (command.session == 0 && !*ttl) {
         return bad_field("session",
-                         "is missing; ?ttl=30s makes one that goes with the lock, "
-                         "POST /v1/sessions one that stays");
+                         "is required; add ?ttl=30s to create a session that closes with the lock, "
+                         "or create a reusable one with POST /v1/sessions");
     }
     if (command.session != 0 && *ttl) {
-        return bad_parameter("ttl", "is for a session that is made; the body names one");
+        return bad_parameter(
+            "ttl", "creates a new session, so it cannot be combined with a session in the body");
     }
     auto wanted = wanted_of(std::move(wish));
     if (!wanted) return wanted.error();
@@ -177,7 +177,7 @@ Result<statemachine::AcquireLock, Problem> parse_acquire(const Call& call) {
 
 Result<Wanted, Problem> parse_wanted(const Call& call, const JsonField& element) {
     if (element.kind != JsonField::Kind::object) {
-        return bad_field("locks", "is not a list of objects");
+        return bad_field("locks", "must be an array of objects");
     }
     const auto fields = parse_json_object(element.raw);
     if (!fields) return bad_field("locks", "has an element that " + fields.error().why);
@@ -187,20 +187,20 @@ Result<Wanted, Problem> parse_wanted(const Call& call, const JsonField& element)
         if (auto problem = read_wish(call, field, wish, handled)) return *std::move(problem);
         if (handled) continue;
         if (field.name != "name") {
-            return bad_field(field.name, "there is no such field; there are: name mode limit");
+            return bad_field(field.name, "unknown field; valid fields: name, mode, limit");
         }
-        if (field.kind != JsonField::Kind::text) return bad_field("name", "is not a text");
+        if (field.kind != JsonField::Kind::text) return bad_field("name", "must be a string");
         if (const auto unfit = check_name(field.text)) {
-            return Problem{ProblemCode::bad_name, unfit->why};
+            return Problem{ProblemCode::bad_name, "lock name: " + unfit->why};
         }
         wish.name = field.text;
     }
-    if (wish.name.empty()) return bad_field("name", "is missing in one of the locks");
+    if (wish.name.empty()) return bad_field("name", "is required for each lock");
     return wanted_of(std::move(wish));
 }
 
 Result<std::vector<Wanted>, Problem> parse_locks(const Call& call, const JsonField& field) {
-    if (field.kind != JsonField::Kind::array) return bad_field("locks", "is not a list");
+    if (field.kind != JsonField::Kind::array) return bad_field("locks", "must be an array");
     const auto elements = parse_json_array(field.raw, statemachine::locks_per_command_max);
     if (!elements) return bad_field("locks", elements.error().why);
     std::vector<Wanted> locks;
@@ -208,11 +208,11 @@ Result<std::vector<Wanted>, Problem> parse_locks(const Call& call, const JsonFie
         auto wanted = parse_wanted(call, element);
         if (!wanted) return wanted.error();
         if (std::ranges::count(locks, wanted->name, &Wanted::name) > 0) {
-            return bad_field("locks", "names " + wanted->name + " twice");
+            return bad_field("locks", "contains " + wanted->name + " more than once");
         }
         locks.push_back(*std::move(wanted));
     }
-    if (locks.empty()) return bad_field("locks", "is empty");
+    if (locks.empty()) return bad_field("locks", "must not be empty");
     return locks;
 }
 
@@ -246,7 +246,7 @@ Result<statemachine::AcquireLocks, Problem> parse_acquire_several(const Call& ca
             if (auto problem = read_session_option(call, field, command))
                 return *std::move(problem);
         } else if (auto unfit = read_lock_detail(
-                       field, "session ttl session_name lock_delay locks wait leave_after",
+                       field, "session, ttl, session_name, lock_delay, locks, wait, leave_after",
                        command.details)) {
             return *std::move(unfit);
         }
@@ -254,13 +254,14 @@ Result<statemachine::AcquireLocks, Problem> parse_acquire_several(const Call& ca
     if (auto problem = forbid_session_options(*fields, command.session)) return *std::move(problem);
     if (command.session == 0 && command.ttl == 0) {
         return bad_field("session",
-                         "is missing; \"ttl\":\"30s\" instead makes one that goes with the "
-                         "locks, POST /v1/sessions one that stays");
+                         "is required; add \"ttl\":\"30s\" to create a session that closes with "
+                         "the locks, or create a reusable one with POST /v1/sessions");
     }
     if (command.session != 0 && command.ttl != 0) {
-        return bad_field("ttl", "is for a session that is made; the body names one");
+        return bad_field(
+            "ttl", "creates a new session, so it cannot be combined with a session in the body");
     }
-    if (command.locks.empty()) return bad_field("locks", "is missing");
+    if (command.locks.empty()) return bad_field("locks", "is required");
     return command;
 }
 
@@ -272,7 +273,9 @@ void answer_acquire(const CallPtr& call, Command command, WriteWhat write_what) 
         call->asks_to_wait = true;
         call->waiting = call->services.waits.take();
         if (call->waiting == nullptr) {
-            return respond(call, {ProblemCode::overloaded, "as many requests wait here as may"});
+            return respond(call, {ProblemCode::overloaded,
+                                  "too many requests are waiting on this member; retry later or "
+                                  "use another member"});
         }
     }
     const auto session = command.session;
@@ -317,19 +320,20 @@ std::optional<Problem> read_force(const Call& call, statemachine::ReleaseLock& i
     into.force = *force;
     const auto asks_first = call.parameters.flag("ask_first");
     if (!asks_first) return asks_first.error();
-    if (*asks_first && !into.force) return bad_parameter("ask_first", "goes with force=true");
+    if (*asks_first && !into.force) return bad_parameter("ask_first", "requires force=true");
     into.asks_first = *asks_first;
     for (const auto& [name, text] :
          {std::pair<std::string_view, std::string&>{"reason", into.reason},
           {"author", into.author}}) {
         const auto* given = call.parameters.find(name);
         if (given == nullptr) continue;
-        if (!into.force) return bad_parameter(name, "goes with force=true");
+        if (!into.force) return bad_parameter(name, "requires force=true");
         if (const auto unfit = check_label(*given)) return bad_parameter(name, unfit->why);
         text = *given;
     }
     if (into.force && into.reason.empty()) {
-        return bad_parameter("reason", "is needed with force=true: why the lock is taken away");
+        return bad_parameter(
+            "reason", "is required with force=true, to record why the lock is being released");
     }
     return std::nullopt;
 }
@@ -340,7 +344,7 @@ Result<statemachine::ReleaseLock, Problem> parse_release(const Call& call) {
     if (const auto* session = call.parameters.find("session")) {
         command.session = parse_session_id(*session);
         if (!command.session) {
-            return bad_parameter("session", "is not a session id such as s123");
+            return bad_parameter("session", "must be a session ID such as s123");
         }
     }
     const auto token = call.parameters.number("token");
@@ -348,7 +352,7 @@ Result<statemachine::ReleaseLock, Problem> parse_release(const Call& call) {
     command.token = *token;
     if (auto problem = read_force(call, command)) return *std::move(problem);
     if (!command.session && !command.token && !command.force) {
-        return bad_parameter("session", "or token is needed to release");
+        return bad_parameter("session", "either session or token is required to release a lock");
     }
     return command;
 }

@@ -18,7 +18,7 @@ std::optional<Problem> read_lock_detail(const JsonField& field, std::string_view
         return std::nullopt;
     }
     return bad_field(field.name,
-                     "there is no such field; there are: " + std::string(own_fields) + " metadata");
+                     "unknown field; valid fields: " + std::string(own_fields) + ", metadata");
 }
 
 void write_lock_details(JsonWriter& json, const statemachine::LockDetails& details) {

@@ -202,12 +202,13 @@ Response checked(const Call& call, const TokenView& view, Token token, SessionId
         json.number("revision", call.revision).close('}');
         return json_response(200, json.take());
     }
-    const std::string live = "the live token is " + std::to_string(view.latest);
+    const std::string live = "the current fencing token is " + std::to_string(view.latest);
     const bool of_others = session != 0 && view.latest == token;
     const Problem stale{ProblemCode::stale_token,
-                        view.latest == 0 ? "nobody holds the lock"
-                        : of_others      ? live + ", of others than " + session_id(session)
-                                         : live,
+                        view.latest == 0 ? "the lock is not held"
+                        : of_others
+                            ? live + ", but it does not belong to session " + session_id(session)
+                            : live,
                         ",\"token\":" + std::to_string(view.latest)};
     return problem_response(call, discreet(call, statemachine::StaleToken{}, stale));
 }
@@ -292,9 +293,9 @@ void explain_lock(const CallPtr& call) {
     if (const auto* given = call->parameters.find("session")) {
         session = parse_session_id(*given).value_or(0);
         if (session == 0) {
-            return respond(call, bad_parameter("session", "is not a session id such as s123"));
+            return respond(call, bad_parameter("session", "must be a session ID such as s123"));
         }
-        if (!*token) return respond(call, bad_parameter("session", "goes with token"));
+        if (!*token) return respond(call, bad_parameter("session", "requires the token parameter"));
     }
     // Whoever may hold a lock may ask whether it still does.
     const statemachine::Verbs verbs =

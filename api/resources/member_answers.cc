@@ -39,7 +39,7 @@ Response added(const Call& call, const Status& status, const MembersChanged& cha
     const auto member = std::ranges::find(members, id, &Member::id);
     if (member == members.end()) {
         return problem_response(call, {ProblemCode::member_not_found,
-                                       "member " + std::to_string(id) + " was removed since"});
+                                       "member " + std::to_string(id) + " has since been removed"});
     }
     JsonWriter json;
     json.open('{').number("member_id", id).text("name", member->name);

@@ -38,7 +38,7 @@ Result<Terms, Problem> terms_of(const Call& call) {
     if (!force) return force.error();
     const auto epoch = call.parameters.number("epoch");
     if (!epoch) return epoch.error();
-    if (*epoch && **epoch == 0) return bad_parameter("epoch", "is 1 or more");
+    if (*epoch && **epoch == 0) return bad_parameter("epoch", "must be at least 1");
     return Terms{*dry_run, *force, *epoch};
 }
 
@@ -51,8 +51,9 @@ std::optional<std::uint64_t> parse_incarnation(std::string_view text) {
 }
 
 std::optional<Unfit> check_client_address(std::string_view address) {
+    const std::string url = with_lower_case_scheme(address);
     for (const std::string_view scheme : {"http://", "https://"}) {
-        if (address.starts_with(scheme)) return check_address(address.substr(scheme.size()));
+        if (url.starts_with(scheme)) return check_address(address.substr(scheme.size()));
     }
     return check_address(address);
 }
@@ -62,11 +63,11 @@ std::optional<Problem> read_newcomer_field(const JsonField& field, statemachine:
     const auto is = [&](std::string_view name) { return field.name == name; };
     if (!is("name") && !is("peer_address") && !is("client_address") && !is("role") &&
         !is("incarnation")) {
-        return bad_field(field.name,
-                         "there is no such field; there are: name peer_address client_address role "
-                         "incarnation");
+        return bad_field(
+            field.name,
+            "unknown field; valid fields: name, peer_address, client_address, role, incarnation");
     }
-    if (field.kind != JsonField::Kind::text) return bad_field(field.name, "is not a text");
+    if (field.kind != JsonField::Kind::text) return bad_field(field.name, "must be a string");
     std::optional<Unfit> unfit;
     if (is("name")) {
         unfit = check_member_name(field.text);
@@ -80,11 +81,11 @@ std::optional<Problem> read_newcomer_field(const JsonField& field, statemachine:
     } else if (is("role")) {
         into.wants_vote = field.text == "voter";
         if (field.text != "voter" && field.text != "learner") {
-            unfit = Unfit{"is \"learner\" or \"voter\""};
+            unfit = Unfit{"must be \"learner\" or \"voter\""};
         }
     } else {
         const auto incarnation = parse_incarnation(field.text);
-        if (!incarnation) unfit = Unfit{"is not 16 hexadecimal digits, not all of them 0"};
+        if (!incarnation) unfit = Unfit{"must be 16 hexadecimal digits, not all zero"};
         into.incarnation = incarnation.value_or(0);
     }
     if (unfit) return bad_field(field.name, unfit->why);
@@ -98,8 +99,8 @@ Result<MemberWish, Problem> parse_newcomer(const Call& call) {
     for (const auto& field : *fields) {
         if (auto problem = read_newcomer_field(field, add)) return *std::move(problem);
     }
-    if (add.name.empty()) return bad_field("name", "is missing");
-    if (add.peer_address.empty()) return bad_field("peer_address", "is missing");
+    if (add.name.empty()) return bad_field("name", "is required");
+    if (add.peer_address.empty()) return bad_field("peer_address", "is required");
     if (const auto* levels = call.request.header("gavel-levels")) {
         const auto dash = levels->find('-');
         const bool is_range = dash != std::string::npos;
@@ -107,7 +108,7 @@ Result<MemberWish, Problem> parse_newcomer(const Call& call) {
         const auto newest = is_range ? parse_number(levels->substr(dash + 1)) : std::nullopt;
         if (!oldest || !newest || *oldest == 0 || *newest == 0 ||
             std::max(*oldest, *newest) > named_level_max)
-            return Problem{ProblemCode::bad_header, "Gavel-Levels is a range such as 1-2"};
+            return Problem{ProblemCode::bad_header, "Gavel-Levels must be a range such as 1-2"};
         add.newest_level = *newest;
     }
     return MemberWish(std::move(add));
@@ -119,15 +120,16 @@ Result<MemberWish, Problem> parse_update(const Call& call, statemachine::MemberN
     if (!fields) return Problem{ProblemCode::malformed_body, "the body " + fields.error().why};
     for (const auto& field : *fields) {
         if (field.name != "peer_address") {
-            return bad_field(field.name, "there is no such field; there is: peer_address");
+            return bad_field(field.name, "unknown field; the only valid field is peer_address");
         }
     }
-    if (fields->empty()) return bad_field("peer_address", "is missing");
+    if (fields->empty()) return bad_field("peer_address", "is required");
     const JsonField& field = fields->front();
-    if (field.kind != JsonField::Kind::text) return bad_field(field.name, "is not a text");
+    if (field.kind != JsonField::Kind::text) return bad_field(field.name, "must be a string");
     if (const auto unfit = check_address(field.text)) return bad_field(field.name, unfit->why);
     if (const auto address = parse_address(field.text); address && is_wildcard(*address)) {
-        return bad_field(field.name, "is no address that anybody can dial");
+        return bad_field(field.name,
+                         "must be an address that other members can connect to, not a wildcard");
     }
     return MemberWish(statemachine::SetAddress{member, field.text});
 }
@@ -140,22 +142,23 @@ std::string_view trimmed(std::string_view text) {
 }
 
 Result<MemberWish, Problem> parse_voters(const JsonField& field) {
-    if (field.kind != JsonField::Kind::array) return bad_field("voters", "is not a list");
+    if (field.kind != JsonField::Kind::array) return bad_field("voters", "must be an array");
     // Valid JSON within brackets, which is a list of numbers or holds something that is none.
     std::string_view rest = trimmed(field.raw.substr(1, field.raw.size() - 2));
-    if (rest.empty()) return bad_field("voters", "is empty");
+    if (rest.empty()) return bad_field("voters", "must not be empty");
     ReplaceVoters wish;
     for (bool more = true; more;) {
         const auto comma = rest.find(',');
         const auto id = parse_member_id(trimmed(rest.substr(0, comma)));
         more = comma != std::string_view::npos;
         if (more) rest.remove_prefix(comma + 1);
-        if (!id) return bad_field("voters", "is not a list of member ids, 1 to 65535");
+        if (!id) return bad_field("voters", "must be an array of member IDs from 1 to 65535");
         if (std::ranges::find(wish.voters, *id) != wish.voters.end()) {
-            return bad_field("voters", "names member " + std::to_string(*id) + " twice");
+            return bad_field("voters",
+                             "contains member " + std::to_string(*id) + " more than once");
         }
         if (wish.voters.size() == voters_listed_max) {
-            return bad_field("voters", "names more than 32 members");
+            return bad_field("voters", "must not contain more than 32 members");
         }
         wish.voters.push_back(*id);
     }
@@ -167,10 +170,10 @@ Result<MemberWish, Problem> parse_replacement(const Call& call) {
     if (!fields) return Problem{ProblemCode::malformed_body, "the body " + fields.error().why};
     for (const auto& field : *fields) {
         if (field.name != "voters") {
-            return bad_field(field.name, "there is no such field; there is: voters");
+            return bad_field(field.name, "unknown field; the only valid field is voters");
         }
     }
-    if (fields->empty()) return bad_field("voters", "is missing");
+    if (fields->empty()) return bad_field("voters", "is required");
     return parse_voters(fields->front());
 }
 
@@ -312,14 +315,14 @@ std::optional<std::string> what_overtook(const Call& call, const statemachine::A
     // A command of level 1 cannot say what the newcomer knows.
     if (refused != nullptr && refused->reason == Reason::old_program &&
         (!joins || add.newest_level >= call.services.gateway.level())) {
-        return "the format level rose";
+        return "the format level was raised";
     }
     // The plan named the directory, and a new address makes no new epoch.
     if (refused != nullptr && refused->reason == Reason::registered_otherwise && !joins)
-        return "another address was recorded";
+        return "a different address was recorded";
     if (std::holds_alternative<statemachine::EpochMismatch>(executed.outcome) && joins &&
         !terms.epoch)
-        return "the members changed";
+        return "the membership changed";
     return std::nullopt;
 }
 
@@ -373,7 +376,8 @@ void carry_out(const CallPtr& call, const Status& status, const MemberWish& wish
         const bool is_unforeseen = add != nullptr && executed.outcome != planned;
         if (const auto what =
                 is_unforeseen ? what_overtook(*back, *add, terms, executed) : std::nullopt) {
-            return respond(back, {ProblemCode::not_ready, *what + " meanwhile; nothing was done"});
+            return respond(back, {ProblemCode::not_ready,
+                                  *what + " while the request was in progress; nothing was done"});
         }
         if (!terms.epoch && std::holds_alternative<statemachine::EpochMismatch>(executed.outcome))
             return answer_overtaken(back, wish, executed);

@@ -111,12 +111,15 @@ std::string_view to_string(Role role) { return role == Role::voter ? "voter" : "
 
 std::optional<MemberNumber> member_of(const CallPtr& call) {
     const auto id = parse_member_id(call->name);
-    if (!id) respond(call, {ProblemCode::member_not_found, "a member's id is 1 to 65535"});
+    if (!id)
+        respond(call,
+                {ProblemCode::member_not_found, "a member ID must be an integer from 1 to 65535"});
     return id;
 }
 
 Problem lack_of_state() {
-    return {ProblemCode::not_ready, "this member has joined and waits for its first state"};
+    return {ProblemCode::not_ready,
+            "this member has joined the cluster but has not received the state yet"};
 }
 
 void list_members(const CallPtr& call) {

@@ -19,7 +19,7 @@ void respond_with_file(const CallPtr& call, std::string_view name) {
     const auto files = page_files();
     const auto file = std::ranges::find(files, name, &PageFile::name);
     if (file == files.end())
-        return respond(call, {ProblemCode::not_found, "the page has no such file"});
+        return respond(call, {ProblemCode::not_found, "the web UI has no such file"});
     Response response;
     // A member that was upgraded must not meet modules of the one before.
     response.add("Content-Type", file->type).add("Cache-Control", "no-cache");

@@ -82,14 +82,15 @@ std::optional<Problem> read_bound(const JsonField& field, bool of_everything,
         if (bound.name != field.name || (field.name == "sessions" && !of_everything)) continue;
         const auto number = parse_number(field.raw);
         if (field.kind != JsonField::Kind::number || !number || *number > bound.most) {
-            return bad_field(field.name, "is not a number from 0 to " + std::to_string(bound.most));
+            return bad_field(field.name,
+                             "must be an integer from 0 to " + std::to_string(bound.most));
         }
         bound.value = *number;
         return std::nullopt;
     }
     return bad_field(field.name, of_everything
-                                     ? "there is no such field; there are: bytes keys sessions"
-                                     : "there is no such field; there are: bytes keys");
+                                     ? "unknown field; valid fields: bytes, keys, sessions"
+                                     : "unknown field; valid fields: bytes, keys");
 }
 
 Result<QuotaBounds, Problem> parse_bounds(const Call& call, bool of_everything) {
@@ -100,7 +101,8 @@ Result<QuotaBounds, Problem> parse_bounds(const Call& call, bool of_everything) 
         if (auto problem = read_bound(field, of_everything, {}, bounds)) return *std::move(problem);
     }
     if (!bounds.any()) {
-        return Problem{ProblemCode::malformed_body, "the body has no bound; DELETE takes all away"};
+        return Problem{ProblemCode::malformed_body,
+                       "the body must set at least one limit; use DELETE to remove the quota"};
     }
     return bounds;
 }
@@ -108,7 +110,8 @@ Result<QuotaBounds, Problem> parse_bounds(const Call& call, bool of_everything) 
 Response was_set(const Call& call, const Executed& executed) {
     if (std::holds_alternative<statemachine::RuleNotFound>(executed.outcome)) {
         return problem_response(
-            call, refusal(call, executed, {ProblemCode::quota_not_found, "none was set"}));
+            call, refusal(call, executed,
+                          {ProblemCode::quota_not_found, "no quota is set for this prefix"}));
     }
     if (std::holds_alternative<statemachine::PreconditionFailed>(executed.outcome)) {
         return problem_response(call, refusal(call, executed, nothing_to_replace()));

@@ -47,7 +47,7 @@ Result<std::size_t, Problem> limit_of(const Call& call) {
     if (!limit) return limit.error();
     const auto count = limit->value_or(page_default);
     if (count == 0 || count > page_max) {
-        return bad_parameter("limit", "is 1 to " + std::to_string(page_max));
+        return bad_parameter("limit", "must be from 1 to " + std::to_string(page_max));
     }
     return static_cast<std::size_t>(count);
 }
@@ -61,7 +61,9 @@ Response problem_response(const Call& call, const Problem& problem) {
         !tags->starts_with("W/"))
         return to_response(problem, call.request_id);
     Problem explained = problem;
-    explained.detail += "; If-Match has a weak tag, which never matches: does a proxy compress?";
+    explained.detail +=
+        "; If-Match contains a weak entity tag, which never matches. Check whether a proxy "
+        "compresses responses";
     return to_response(explained, call.request_id);
 }
 
@@ -78,8 +80,7 @@ bool is_refused_by(const statemachine::Machine& state, const CallPtr& call) {
 }
 
 Problem no_room_for_answer() {
-    return {ProblemCode::overloaded,
-            "as many large answers as may be are under way; nothing was done"};
+    return {ProblemCode::overloaded, "too many large responses are in progress; nothing was done"};
 }
 
 std::size_t bytes_to_tell(const statemachine::Ptr<statemachine::KeyValue>& value) {
@@ -141,13 +142,13 @@ Problem refusal(const Call& call, const Executed& executed, Problem problem) {
     // Without a key a command is executed again only on its way: the client has asked once.
     const bool is_kept = executed.repeated && call.request.header("idempotency-key") != nullptr;
     if (executed.over) {
-        problem.detail = "it was done at revision " + std::to_string(executed.revision) +
-                         ", and what it gave is over: " + problem.detail;
+        problem.detail = "the request succeeded at revision " + std::to_string(executed.revision) +
+                         ", but its result is no longer valid: " + problem.detail;
     } else if (is_kept) {
-        problem.detail = "the first try was refused: " + problem.detail;
+        problem.detail = "the first attempt was rejected: " + problem.detail;
         problem.members += ",\"repeated\":true";
     }
-    if (is_kept) problem.detail += "; for another try take another Idempotency-Key";
+    if (is_kept) problem.detail += "; use a new Idempotency-Key to try again";
     problem.is_kept = is_kept;
     return problem;
 }
@@ -157,13 +158,14 @@ Problem bad_field(std::string_view name, std::string_view why) {
 }
 
 Result<std::string, Problem> metadata_field(const JsonField& field) {
-    if (field.kind != JsonField::Kind::object) return bad_field("metadata", "is not an object");
+    if (field.kind != JsonField::Kind::object) return bad_field("metadata", "must be an object");
     if (field.raw.size() > statemachine::metadata_bytes_max) {
-        return bad_field("metadata", "is longer than 4096 bytes");
+        return bad_field("metadata", "must not be longer than 4096 bytes");
     }
     // It stands in lists that everybody reads.
     if (!numbers_are_readable(field.raw)) {
-        return bad_field("metadata", "has a number out of range, which others could not read");
+        return bad_field("metadata",
+                         "contains a number that is out of range for other JSON parsers");
     }
     return std::string(field.raw);
 }
@@ -173,9 +175,9 @@ Result<std::chrono::milliseconds, Problem> duration_field(const JsonField& field
                                                           std::chrono::milliseconds most) {
     const auto duration =
         field.kind == JsonField::Kind::text ? parse_duration(field.text) : std::nullopt;
-    if (!duration) return bad_field(field.name, "is not a duration such as \"15s\"");
+    if (!duration) return bad_field(field.name, "must be a duration such as \"15s\"");
     if (*duration < least || *duration > most) {
-        return bad_field(field.name, "is not between " + format_duration(least) + " and " +
+        return bad_field(field.name, "must be between " + format_duration(least) + " and " +
                                          format_duration(most));
     }
     return *duration;
@@ -187,7 +189,7 @@ Result<ReadOptions, Problem> read_options(const Call& call) {
     if (call.parameters.empty()) return options;
     if (const auto* consistency = call.parameters.find("consistency")) {
         if (*consistency != "stale" && *consistency != "linearizable") {
-            return bad_parameter("consistency", "is linearizable or stale");
+            return bad_parameter("consistency", "must be linearizable or stale");
         }
         options.stale = *consistency == "stale";
     }
@@ -215,7 +217,9 @@ Result<Note, Problem> note_of(const Call& call) {
     return note;
 }
 
-Problem foreign_cursor() { return bad_parameter("cursor", "is none that was given out here"); }
+Problem foreign_cursor() {
+    return bad_parameter("cursor", "must be a cursor from a previous response");
+}
 
 Result<Page, Problem> page(const Call& call) {
     const auto limit = limit_of(call);

@@ -40,10 +40,10 @@ std::optional<Problem> read_roll_back_field(const JsonField& field, RollBackWish
         auto& revision = field.name == "to_revision" ? wish.to : wish.if_as_at;
         revision = parse_number(field.raw);
         if (field.kind != JsonField::Kind::number || !revision) {
-            return unfit("is not a whole number below 2^53");
+            return unfit("must be a non-negative integer below 2^53");
         }
     } else if (field.name == "key" || field.name == "prefix" || field.name == "reason") {
-        if (!is_text) return unfit("is not a string");
+        if (!is_text) return unfit("must be a string");
         const auto why = field.name == "key"      ? check_name(field.text)
                          : field.name == "prefix" ? check_prefix(field.text)
                                                   : check_label(field.text);
@@ -52,7 +52,7 @@ std::optional<Problem> read_roll_back_field(const JsonField& field, RollBackWish
          : field.name == "prefix" ? wish.prefix
                                   : wish.reason) = field.text;
     } else {
-        return unfit("there is no such field; there are: key prefix to_revision if_as_at reason");
+        return unfit("unknown field; valid fields: key, prefix, to_revision, if_as_at, reason");
     }
     return std::nullopt;
 }
@@ -65,15 +65,15 @@ Result<RollBack, Problem> parse_roll_back(const Call& call) {
         if (auto problem = read_roll_back_field(field, wish)) return *std::move(problem);
     }
     if (wish.key.has_value() == wish.prefix.has_value()) {
-        return bad_field("key", "or prefix is needed, and not both");
+        return bad_field("key", "exactly one of key and prefix is required");
     }
-    if (!wish.to) return bad_field("to_revision", "is needed");
+    if (!wish.to) return bad_field("to_revision", "is required");
     auto guard = guard_of(call);
     if (!guard) return guard.error();
     auto note = note_of(call);
     if (!note) return note.error();
     if (wish.reason && !note->reason.empty()) {
-        return bad_field("reason", "is given by Gavel-Reason too");
+        return bad_field("reason", "cannot be combined with the Gavel-Reason header");
     }
     return RollBack{.target = wish.key ? *std::move(wish.key) : *std::move(wish.prefix),
                     .is_prefix = !wish.key,

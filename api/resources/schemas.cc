@@ -53,7 +53,9 @@ Response schemas_listed(const Call&, const SchemaList& list) {
     return partial_if(list.is_partial, json_response(200, json.close(']').close('}').take()));
 }
 
-Problem no_such_schema() { return {ProblemCode::schema_not_found, "none is set for that prefix"}; }
+Problem no_such_schema() {
+    return {ProblemCode::schema_not_found, "no schema is set for this prefix"};
+}
 
 Response schema_shown(const Call& call, const Ptr<Schema>& schema) {
     if (schema == nullptr) return problem_response(call, no_such_schema());
@@ -131,10 +133,11 @@ void finish(const CallPtr& call, const CheckPtr& check) {
         }
         const std::string why =
             check->conflicts.empty()
-                ? "there are too many keys to look at all of them in time"
-                : "the value of '" + check->conflicts.front().key + "' does not fit";
-        return respond(call, {ProblemCode::schema_conflict,
-                              why + "; force=true sets it all the same", ',' + found(*check)});
+                ? "there are too many existing keys to validate before the timeout"
+                : "the value of '" + check->conflicts.front().key + "' violates the schema";
+        return respond(
+            call, {ProblemCode::schema_conflict, why + "; use force=true to set the schema anyway",
+                   ',' + found(*check)});
     }
     execute(call,
             statemachine::SetSchema{
@@ -244,7 +247,7 @@ void set_schema(const CallPtr& call) {
     const auto force = call->parameters.permission("force");
     if (!force) return respond(call, force.error());
     if (call->request.body.size() > statemachine::schema_bytes_max) {
-        return respond(call, {ProblemCode::body_too_large, "a schema has at most 64 KiB"});
+        return respond(call, {ProblemCode::body_too_large, "a schema must not exceed 64 KiB"});
     }
     auto schema = JsonSchema::compile(call->request.body);
     if (!schema) return respond(call, {ProblemCode::bad_schema, schema.error().why});

@@ -174,7 +174,8 @@ Problem not_found(SessionId id) {
 std::optional<SessionId> session_of(const CallPtr& call) {
     const auto id = parse_session_id(call->name);
     if (!id) {
-        respond(call, {ProblemCode::session_not_found, "a session id is an s and a number"});
+        respond(call, {ProblemCode::session_not_found,
+                       "a session ID must be 's' followed by a number, such as s123"});
     }
     return id;
 }
@@ -183,7 +184,7 @@ std::optional<Problem> read_session_field(const JsonField& field, const ServerOp
                                           statemachine::OpenSession& into) {
     static_assert(fields_of<statemachine::OpenSession> == 6);
     if (field.name == "name") {
-        if (field.kind != JsonField::Kind::text) return bad_field("name", "is not a text");
+        if (field.kind != JsonField::Kind::text) return bad_field("name", "must be a string");
         if (const auto unfit = check_label(field.text)) return bad_field("name", unfit->why);
         into.name = field.text;
     } else if (field.name == "ttl") {
@@ -200,12 +201,12 @@ std::optional<Problem> read_session_field(const JsonField& field, const ServerOp
         into.metadata = *std::move(metadata);
     } else if (field.name == "ends_with_locks") {
         if (field.kind != JsonField::Kind::boolean)
-            return bad_field(field.name, "is not a boolean");
+            return bad_field(field.name, "must be true or false");
         into.ends_with_locks = field.raw == "true";
     } else {
-        return bad_field(field.name,
-                         "there is no such field; there are: name ttl lock_delay "
-                         "metadata ends_with_locks");
+        return bad_field(
+            field.name,
+            "unknown field; valid fields: name, ttl, lock_delay, metadata, ends_with_locks");
     }
     return std::nullopt;
 }
@@ -345,7 +346,8 @@ void list_sessions(const CallPtr& call) {
     const auto asked = page(*call);
     if (!asked) return respond(call, asked.error());
     const auto after = asked->after.empty() ? 0 : parse_session_id(asked->after);
-    if (!after) return respond(call, bad_parameter("cursor", "is none that was given out"));
+    if (!after)
+        return respond(call, bad_parameter("cursor", "must be a cursor from a previous response"));
     const auto limit = asked->limit;
     const auto list = [after = *after, limit](const CallPtr& allowed) {
         read_with_leases(

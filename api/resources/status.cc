@@ -1,5 +1,7 @@
 #include <chrono>
 
+#include "alarms/catalogue.h"
+#include "alarms/legacy/released_texts.h"
 #include "api/access/ledger.h"
 #include "api/access_alarms.h"
 #include "api/durations.h"
@@ -63,6 +65,30 @@ void add_access_alarms(const Call& call, Status& status) {
         status.alarms.push_back(std::move(alarm));
 }
 
+void write_alarm(JsonWriter& json, const Alarm& alarm, std::uint16_t own_id) {
+    const AlarmDefinition& definition = definition_of(alarm.code);
+    json.open('{').text("code", definition.name).text("severity", severity_name(alarm.severity));
+    if (definition.scope != AlarmScope::cluster)
+        json.number("member_id", definition.scope == AlarmScope::peer ? alarm.member : own_id);
+    json.key("values").open('{');
+    for (const auto& [name, value] : alarm.values) {
+        if (const auto* number = std::get_if<std::uint64_t>(&value)) {
+            json.number(name, *number);
+        } else {
+            json.text(name, std::get<std::string>(value));
+        }
+    }
+    json.close('}').text("message", alarm_message(alarm)).close('}');
+}
+
+void write_alarms(JsonWriter& json, const Status& status) {
+    json.key("active_alarms").open('[');
+    for (const Alarm& alarm : status.alarms) write_alarm(json, alarm, status.member_id);
+    json.close(']').key("alarms").open('[');
+    for (const Alarm& alarm : status.alarms) json.text(legacy::released_text(alarm));
+    json.close(']');
+}
+
 Response described(const Call& call, const Status& status) {
     using namespace std::chrono;
     const auto now = duration_cast<milliseconds>(system_clock::now().time_since_epoch());
@@ -95,7 +121,7 @@ Response described(const Call& call, const Status& status) {
     json.number("versions_floor", status.versions_floor).number("elections", status.elections);
     if (const auto& tls = call.services.options.tls.status) write_tls_status(json, tls());
     write_access_status(json, call);
-    write_texts(json, "alarms", status.alarms);
+    write_alarms(json, status);
     return json_response(200, json.close('}').take());
 }
 
@@ -122,7 +148,9 @@ std::string checks(const Status& status) {
                                     ? "leader: member " + std::to_string(status.leader_id)
                                     : std::string("leader: none known"));
     line(status.ready, status.ready ? "ready" : "ready: " + status.not_ready_reason);
-    for (const auto& alarm : status.alarms) line(false, "alarm: " + alarm);
+    for (const Alarm& alarm : status.alarms)
+        line(false,
+             "alarm: " + std::string(definition_of(alarm.code).name) + ": " + alarm_message(alarm));
     return text;
 }
 

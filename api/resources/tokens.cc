@@ -25,17 +25,17 @@ std::optional<statemachine::TokenId> token_id_from(std::string_view text) {
 std::optional<Problem> read_token_field(const JsonField& field, statemachine::AddToken& into) {
     static_assert(fields_of<statemachine::AddToken> == 6);
     if (field.name != "identity" && field.name != "note" && field.name != "ttl") {
-        return bad_field(field.name, "there is no such field; there are: identity ttl note");
+        return bad_field(field.name, "unknown field; valid fields: identity, ttl, note");
     }
     if (field.kind != JsonField::Kind::text) {
-        return bad_field(field.name, field.name == "ttl" ? "is not a duration such as \"720h\""
-                                                         : "is not a text");
+        return bad_field(field.name, field.name == "ttl" ? "must be a duration such as \"720h\""
+                                                         : "must be a string");
     }
     if (field.name == "ttl") {
         const auto ttl =
             read_duration(field.text, std::chrono::milliseconds(statemachine::token_ttl_ms_max));
         if (!ttl || ttl->value < std::chrono::seconds(1)) {
-            return bad_field("ttl", "is not a duration from 1s to ten years, such as 720h");
+            return bad_field("ttl", "must be a duration from 1s to 10 years, such as 720h");
         }
         into.ttl = ttl->value.count();
         return std::nullopt;
@@ -113,7 +113,7 @@ void create_token(const CallPtr& call) {
     for (const JsonField& field : *fields) {
         if (const auto problem = read_token_field(field, change)) return respond(call, *problem);
     }
-    if (change.identity.empty()) return respond(call, bad_field("identity", "is missing"));
+    if (change.identity.empty()) return respond(call, bad_field("identity", "is required"));
     add_token(call, std::move(change));
 }
 
@@ -122,7 +122,7 @@ void invite_member(const CallPtr& call) {
     if (!fields)
         return respond(call, {ProblemCode::malformed_body, "the body " + fields.error().why});
     if (fields->size() != 1 || fields->front().name != "name") {
-        return respond(call, bad_field("name", "is needed, and is the only field"));
+        return respond(call, bad_field("name", "is required and must be the only field"));
     }
     const std::string& name = fields->front().text;
     if (const auto unfit = check_member_name(name))
@@ -161,8 +161,9 @@ void list_tokens(const CallPtr& call) {
 void revoke_token(const CallPtr& call) {
     const auto id = token_id_from(call->name);
     if (!id)
-        return respond(call, {ProblemCode::token_not_found,
-                              "a token's id is the 16 hexadecimal digits behind gavel_"});
+        return respond(call,
+                       {ProblemCode::token_not_found,
+                        "the ID of an access token is the 16 hexadecimal digits after gavel_"});
     change_access(call, statemachine::RemoveToken{*id});
 }
 

@@ -30,7 +30,7 @@ std::string place(std::string_view list, std::size_t index) {
 class Object {
 public:
     static Result<Object, Problem> read(std::string path, const JsonField& field) {
-        if (field.kind != Kind::object) return bad_field(path, "is not an object");
+        if (field.kind != Kind::object) return bad_field(path, "must be an object");
         auto fields = parse_json_object(field.raw);
         if (!fields) return bad_field(path, fields.error().why);
         return Object(std::move(path), *std::move(fields));
@@ -52,8 +52,8 @@ public:
     Fault only(std::initializer_list<std::string_view> known) const {
         for (const auto& field : fields_) {
             if (std::find(known.begin(), known.end(), field.name) != known.end()) continue;
-            std::string why = "there is no such field; there are:";
-            for (const auto& name : known) why.append(" ").append(name);
+            std::string why = "unknown field; valid fields:";
+            for (const auto& name : known) why.append(why.ends_with(':') ? " " : ", ").append(name);
             return unfit(field.name, why);
         }
         return std::nullopt;
@@ -61,20 +61,20 @@ public:
 
     Fault name(std::string_view field_name, std::string& into) const {
         const auto* field = find(field_name);
-        if (field == nullptr) return unfit(field_name, "is missing");
-        if (field->kind != Kind::text) return unfit(field_name, "is not a text");
+        if (field == nullptr) return unfit(field_name, "is required");
+        if (field->kind != Kind::text) return unfit(field_name, "must be a string");
         if (const auto fault = check_name(field->text)) return unfit(field_name, fault->why);
         into = field->text;
         return std::nullopt;
     }
     Fault number(const JsonField& field, std::uint64_t& into) const {
         const auto number = field.kind == Kind::number ? parse_number(field.raw) : std::nullopt;
-        if (!number) return unfit(field.name, "is not a whole number below 2^53");
+        if (!number) return unfit(field.name, "must be a non-negative integer below 2^53");
         into = *number;
         return std::nullopt;
     }
     Fault flag(const JsonField& field, bool& into) const {
-        if (field.kind != Kind::boolean) return unfit(field.name, "is not true or false");
+        if (field.kind != Kind::boolean) return unfit(field.name, "must be true or false");
         into = field.raw == "true";
         return std::nullopt;
     }
@@ -97,10 +97,10 @@ struct Value {
 // as a text and the rest in base64.
 Result<Value, Problem> read_value(const Object& object) {
     const auto* value = object.find("value");
-    if (value == nullptr) return object.unfit("value", "is missing");
+    if (value == nullptr) return object.unfit("value", "is required");
     Value read;
     if (const auto* type = object.find("content_type")) {
-        if (type->kind != Kind::text) return object.unfit("content_type", "is not a text");
+        if (type->kind != Kind::text) return object.unfit("content_type", "must be a string");
         if (const auto fault = check_content_type(type->text)) {
             return object.unfit("content_type", fault->why);
         }
@@ -109,13 +109,15 @@ Result<Value, Problem> read_value(const Object& object) {
     const bool says_json = is_json_type(read.content_type);
     if (const auto* encoding = object.find("encoding")) {
         if (encoding->kind != Kind::text || encoding->text != "base64") {
-            return object.unfit("encoding", "is \"base64\" or left out");
+            return object.unfit("encoding", "must be \"base64\" or omitted");
         }
         const auto bytes = value->kind == Kind::text ? decode_base64(value->text) : std::nullopt;
-        if (!bytes) return object.unfit("value", "is not base64");
+        if (!bytes) return object.unfit("value", "must be valid base64");
         if (says_json && !is_json(*bytes)) {
-            return Problem{ProblemCode::value_not_json,
-                           object.path() + ".value: content_type says JSON, the value is not"};
+            return Problem{
+                ProblemCode::value_not_json,
+                object.path() +
+                    ".value: content_type declares JSON, but the value is not valid JSON"};
         }
         if (read.content_type.empty()) read.content_type = "application/octet-stream";
         read.bytes = Bytes(*bytes);
@@ -127,11 +129,11 @@ Result<Value, Problem> read_value(const Object& object) {
         if (read.content_type.empty()) read.content_type = "text/plain; charset=utf-8";
         read.bytes = Bytes(value->text);
     } else {
-        return object.unfit("value", "is not a text, and content_type does not say JSON");
+        return object.unfit("value", "must be a string unless content_type declares JSON");
     }
     if (read.bytes.size() > statemachine::value_bytes_max) {
         return Problem{ProblemCode::body_too_large,
-                       object.path() + ".value: a value has at most 1 MiB"};
+                       object.path() + ".value: must not exceed 1 MiB"};
     }
     return read;
 }
@@ -146,7 +148,9 @@ public:
             if (auto fault = read_list(field)) return fault;
         }
         if (parts() == 0) {
-            return Problem{ProblemCode::malformed_body, "there is nothing in if, then or else"};
+            return Problem{
+                ProblemCode::malformed_body,
+                "the transaction is empty; provide at least one entry in if, then or else"};
         }
         return std::nullopt;
     }
@@ -162,9 +166,9 @@ private:
     Fault read_list(const JsonField& field) {
         const std::string_view name = field.name;
         if (name != "if" && name != "then" && name != "else") {
-            return bad_field(name, "there is no such field; there are: if then else");
+            return bad_field(name, "unknown field; valid fields: if, then, else");
         }
-        if (field.kind != Kind::array) return bad_field(name, "is not a list");
+        if (field.kind != Kind::array) return bad_field(name, "must be an array");
         const auto items = parse_json_array(field.raw, parts_max);
         if (!items) return bad_field(name, items.error().why);
         std::set<std::string> written;
@@ -176,8 +180,8 @@ private:
             if (fault) return fault;
             if (parts() > parts_max) {
                 return bad_field(object->path(),
-                                 "more than 128 conditions and operations in all; each field that "
-                                 "a condition compares counts");
+                                 "the transaction has more than 128 conditions and operations; "
+                                 "each field that a condition compares counts as one");
             }
         }
         return std::nullopt;
@@ -195,7 +199,7 @@ private:
         const auto id =
             session->kind == Kind::text ? parse_session_id(session->text) : std::nullopt;
         if (!id || *id == 0) {
-            return object.unfit("session", "is not the id of a session, such as \"s123\"");
+            return object.unfit("session", "must be a session ID such as \"s123\"");
         }
         into = *id;
         return std::nullopt;
@@ -208,7 +212,7 @@ private:
             Compare compare{.kind = Compare::Kind::token};
             if (auto fault = object.name("lock", compare.name)) return fault;
             const auto* token = object.find("token");
-            if (token == nullptr) return object.unfit("token", "is missing");
+            if (token == nullptr) return object.unfit("token", "is required");
             if (auto fault = object.number(*token, compare.number)) return fault;
             if (auto fault = read_session(object, compare.session)) return fault;
             demand(std::move(compare), at);
@@ -218,7 +222,7 @@ private:
                                       "content_type", "lock", "token"})) {
             return fault;
         }
-        if (object.find("token") != nullptr) return object.unfit("lock", "is missing");
+        if (object.find("token") != nullptr) return object.unfit("lock", "is required");
         Compare compare;
         if (auto fault = object.name("key", compare.name)) return fault;
         const std::size_t before = request_.conditions.size();
@@ -227,10 +231,11 @@ private:
         }
         if (object.find("value") == nullptr &&
             (object.find("encoding") != nullptr || object.find("content_type") != nullptr)) {
-            return object.unfit("value", "is missing");
+            return object.unfit("value", "is required");
         }
         if (request_.conditions.size() > before) return std::nullopt;
-        return bad_field(object.path(), "names one of: exists revision version value");
+        return bad_field(object.path(),
+                         "must contain at least one of: exists, revision, version, value");
     }
 
     Fault read_demand(const Object& object, const JsonField& field, Compare compare,
@@ -259,7 +264,7 @@ private:
         const auto& fields = object.fields();
         const std::string_view kind = fields.size() == 1 ? fields.front().name : std::string_view();
         if (kind != "put" && kind != "delete" && kind != "get") {
-            return bad_field(object.path(), "names one of: put delete get");
+            return bad_field(object.path(), "must contain exactly one of: put, delete, get");
         }
         const auto given = Object::read(object.path() + '.' + std::string(kind), fields.front());
         if (!given) return given.error();
@@ -279,7 +284,7 @@ private:
         const bool loses = recursive && (written.contains(key) ||
                                          (first != written.end() && first->starts_with(below)));
         if (kind != "get" && (loses || !written.insert(recursive ? below : key).second)) {
-            return given->unfit("key", "is written twice in this branch");
+            return given->unfit("key", "is written more than once in this branch");
         }
         auto& command = request_.command;
         (then ? command.then : command.otherwise).push_back(std::move(operation));

@@ -30,11 +30,12 @@ std::string marked_members(const Status& status) {
     return names;
 }
 
-// Only a mark outlasts a restart.
+// Only a mark outlasts a restart. The CLI of 0.2.0 matches on the prefix "the rise has begun".
 std::string how_far_it_is(const Status& status) {
     return marked_members(status).empty()
-               ? "the rise has begun, but no directory is marked yet: repeat the request"
-               : "the rise has begun and goes on by itself";
+               ? "the rise has begun: no data directory has recorded the new format level yet, so "
+                 "retry the request"
+               : "the rise has begun: finalising the upgrade continues automatically";
 }
 
 Problem blocked_by(const std::vector<Obstacle>& obstacles, const Status& status) {
@@ -44,7 +45,7 @@ Problem blocked_by(const std::vector<Obstacle>& obstacles, const Status& status)
     const bool has_begun = !marked.empty() || status.wanted_level > status.format_level;
     if (has_begun) problem.detail = how_far_it_is(status);
     if (!marked.empty())
-        problem.detail += ", and " + marked + " cannot go back to an older program";
+        problem.detail += ", and " + marked + " can no longer be rolled back to an older version";
     JsonWriter json;
     json.open('[');
     for (const Obstacle& each : obstacles) {
@@ -63,10 +64,11 @@ Problem unfinished_rise(const Status& status) {
     std::string unmarked;
     for (const MemberView& view : status.members) {
         if (view.marked >= statemachine::newest_level) continue;
-        unmarked += (unmarked.empty() ? "; not marked yet: " : ", ") + view.member.name;
+        unmarked += (unmarked.empty() ? "; still waiting for: " : ", ") + view.member.name;
     }
     return {.code = ProblemCode::outcome_unknown,
             .detail = how_far_it_is(status) + unmarked,
+            .members = ",\"has_begun\":true",
             .safe_to_repeat = true};
 }
 

@@ -37,7 +37,8 @@ void StreamConnection::drain() {
     if (phase_ == Phase::reading && parser_ == nullptr && !has_begun()) return end_idle();
     if (phase_ == Phase::handling && waiting != nullptr) {
         fail({ProblemCode::shutting_down,
-              "the wait is over here; ask another member, a place in the queue is kept"});
+              "the member is shutting down; retry on another member to keep your position in the "
+              "queue"});
     }
 }
 
@@ -92,7 +93,8 @@ void StreamConnection::judge_in_turn() {
 
 void StreamConnection::on_deadline() {
     if (phase_ == Phase::reading && parser_ != nullptr) {
-        return refuse_part({ProblemCode::request_timeout, "the request did not come in time"});
+        return refuse_part({ProblemCode::request_timeout,
+                            "the complete request was not received before the timeout"});
     }
     if (phase_ == Phase::streaming && streaming_->events.on_stalled)
         std::exchange(streaming_->events.on_stalled, {})();

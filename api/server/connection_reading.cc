@@ -21,8 +21,7 @@ constexpr std::size_t linger_bytes_max = 4 << 20;
 constexpr std::size_t progress_bytes = OutputProgress::stride_bytes;  // Of a body that comes in.
 
 Problem no_room_for_request() {
-    return {ProblemCode::overloaded,
-            "as many large requests as may be are under way; nothing was done"};
+    return {ProblemCode::overloaded, "too many large requests are in progress; nothing was done"};
 }
 
 }  // namespace
@@ -81,7 +80,8 @@ void StreamConnection::on_read(error_code error, std::size_t count) {
     if (phase_ == Phase::closed) return;
     // No more is sent, but an answer may yet be read.
     if (error == boost::asio::error::eof && phase_ == Phase::reading && parser_ != nullptr) {
-        return refuse_part({ProblemCode::malformed_request, "the request ends too early"});
+        return refuse_part({ProblemCode::malformed_request,
+                            "the connection was closed before the request was complete"});
     }
     if (error == boost::asio::error::eof && owes_an_answer()) return on_half_close();
     if (error) return close();

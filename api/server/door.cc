@@ -80,30 +80,28 @@ bool is_host_allowed(std::string_view host, std::span<const std::string> names) 
 std::optional<Problem> refuse(const Request& request, const DoorRules& rules) {
     const auto* host = request.header("host");
     if (host == nullptr && !request.http_1_0) {
-        return Problem{ProblemCode::malformed_request, "there is no Host field"};
+        return Problem{ProblemCode::malformed_request, "the Host header is missing"};
     }
     if (host != nullptr && host->find(',') != std::string::npos) {
-        return Problem{ProblemCode::malformed_request, "there is more than one Host"};
+        return Problem{ProblemCode::malformed_request, "the request has more than one Host header"};
     }
     if (rules.loopback && host != nullptr && !is_host_allowed(*host, rules.hosts)) {
-        return Problem{
-            ProblemCode::host_not_allowed,
-            "this listener is for this machine and does not serve the Host '" +
-                host_as_text(*host) +
-                "': only IP addresses, localhost and the names in --hosts. A proxy should pass "
-                "its client's Host on"};
+        return Problem{ProblemCode::host_not_allowed,
+                       "this loopback listener does not accept the Host '" + host_as_text(*host) +
+                           "'; it accepts only IP addresses, localhost and the names in --hosts. A "
+                           "proxy should forward its client's Host header"};
     }
     const auto* origin = request.header("origin");
     if (origin != nullptr && is_write(request.method) &&
         !is_own_origin(*origin, host != nullptr ? *host : "") &&
         listed_origin(request, rules.origins).empty()) {
-        return Problem{
-            ProblemCode::origin_not_allowed,
-            "writes from web pages of other origins than those of --origins are refused"};
+        return Problem{ProblemCode::origin_not_allowed,
+                       "cross-origin writes are allowed only from the origins listed in --origins"};
     }
     const auto* expect = request.header("expect");
     if (expect != nullptr && lower(*expect) != "100-continue") {
-        return Problem{ProblemCode::expectation_failed, "the only expectation is 100-continue"};
+        return Problem{ProblemCode::expectation_failed,
+                       "the Expect header supports only 100-continue"};
     }
     return std::nullopt;
 }
@@ -121,7 +119,7 @@ bool is_origin(std::string_view text) {
     constexpr std::string_view mark = "://";
     const auto scheme_end = text.find(mark);
     if (scheme_end == std::string_view::npos) return false;
-    const auto scheme = text.substr(0, scheme_end);
+    const auto scheme = lower(text.substr(0, scheme_end));
     if (scheme != "http" && scheme != "https") return false;
     const auto authority = text.substr(scheme_end + mark.size());
     const auto host = without_port(authority);
@@ -131,13 +129,15 @@ bool is_origin(std::string_view text) {
     const bool named = !host.empty() && all_are(host, [](char c) {
         return is_digit(c) || (c >= 'a' && c <= 'z') || c == '-' || c == '.';
     });
-    return port_fits && (named || is_bracketed_ipv6(host)) && lower(text) == text;
+    return port_fits && (named || is_bracketed_ipv6(host)) && lower(authority) == authority;
 }
 
 std::string_view listed_origin(const Request& request, std::span<const std::string> origins) {
     if (origins.empty()) return {};
     const auto* origin = request.header("origin");
-    if (origin == nullptr || std::ranges::find(origins, *origin) == origins.end()) return {};
+    if (origin == nullptr) return {};
+    if (std::ranges::count(origins, with_lower_case_scheme(*origin), with_lower_case_scheme) == 0)
+        return {};
     return *origin;
 }
 

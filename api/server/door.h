@@ -27,7 +27,7 @@ std::string_view given_request_id(const Request& request);
 bool is_of_another_site(const Request& request);
 
 // Whether `text` is an origin as a browser writes it (RFC 6454, section 6.2): "https://ui.example"
-// or "http://localhost:3000", in lower case, without a path.
+// or "http://localhost:3000", with the host in lower case, without a path.
 bool is_origin(std::string_view text);
 
 // The request's Origin, if it is listed: what its answer names, so that the page may read it.

@@ -91,7 +91,7 @@ bool is_later_minor(std::string_view version) {
            version[7] <= '9';
 }
 
-constexpr const char* bare_line_feed = "a line ends without a carriage return";
+constexpr const char* bare_line_feed = "a line ends with LF instead of CRLF";
 
 bool has_bare_line_feed(std::string_view bytes) {
     for (auto at = bytes.find('\n'); at != bytes.npos; at = bytes.find('\n', at + 1)) {
@@ -111,7 +111,7 @@ const char* fault_of_lines(std::string_view bytes) {
             fault = bare_line_feed;
         } else if (next.starts_with(' ') || next.starts_with('\t')) {
             // RFC 9112, section 5.2. Beast joins such lines, others take them for fields.
-            return "a field is folded over several lines";
+            return "a header is folded over several lines, which is not supported";
         } else if (next.starts_with("\r\n")) {
             break;
         }
@@ -218,7 +218,7 @@ private:
         } else if (error == http::error::need_more) {
             if (!is_all_that_may_be) return;
             const char* what =
-                header_complete ? "the header of a chunk, or the trailer," : "the header";
+                header_complete ? "the chunk header or trailer" : "the header section";
             problem = too_long(ProblemCode::header_too_large, what, header_bytes_max_);
             if (line_complete_ || seen.find("\r\n") != seen.npos) return;
             problem = too_long(ProblemCode::target_too_long, "the request line", header_bytes_max_);
@@ -226,7 +226,7 @@ private:
             problem = too_long(ProblemCode::body_too_large, "the body", body_bytes_max_);
         } else if (error == http::error::bad_version &&
                    is_other_major(seen.substr(version_at(seen)))) {
-            problem = {ProblemCode::http_version, "HTTP/1.1 and HTTP/1.0 are served"};
+            problem = {ProblemCode::http_version, "only HTTP/1.1 and HTTP/1.0 are supported"};
         } else {
             problem = {ProblemCode::malformed_request, error.message()};
         }
@@ -242,7 +242,7 @@ private:
         authority_ = take_authority(request.target);
         if (verb == http::verb::unknown) {
             problem = {ProblemCode::unknown_method,
-                       "there are GET, HEAD, PUT, POST, DELETE and OPTIONS"};
+                       "the supported methods are GET, HEAD, PUT, POST, DELETE and OPTIONS"};
         }
         // The other forms of the target (RFC 9112, section 3.2) name no resource here.
         if (!request.target.starts_with('/')) {

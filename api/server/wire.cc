@@ -27,7 +27,7 @@ void Wire::shake_hands(std::function<void(bool)> done) {
             .fetch_add(1, std::memory_order_relaxed);
         if (error) {
             const bool is_cut = error == boost::asio::error::operation_aborted;
-            const std::string why = is_cut ? "it did not end in time" : describe(error);
+            const std::string why = is_cut ? "the handshake timed out" : describe(error);
             if (options_.on_failed_handshake) options_.on_failed_handshake(from, why);
             abandon_session();
         }
@@ -48,12 +48,12 @@ bool Wire::is_of_a_stranger() const {
 Problem Wire::refusal() const {
     if (is_by_socket()) {
         return {ProblemCode::certificate_required,
-                "this socket serves only root and the member's own user; others show a certificate "
-                "at the port"};
+                "this Unix socket accepts only root and the user that runs gaveld; other users "
+                "must connect to the client port with a certificate"};
     }
-    if (session() == nullptr) return {ProblemCode::tls_required, "use https:// for this port"};
-    return {ProblemCode::certificate_required,
-            "this port serves only clients that show a certificate"};
+    if (session() == nullptr)
+        return {ProblemCode::tls_required, "this port requires TLS; use https://"};
+    return {ProblemCode::certificate_required, "this port requires a client certificate"};
 }
 
 std::optional<Problem> Wire::admit(const Request& request) {

@@ -39,6 +39,9 @@ struct Singled {
 };
 
 // What a look finds, of which no event tells.
+// The stream does not report a schema or a session key that appears and disappears within one
+// interval, a new leader_start, or that a free lock was forgotten. It closes when the member
+// installs a snapshot.
 struct Sighting {
     bool is_touched{};  // A lock, since the last look.
     std::uint64_t digest{};
@@ -251,7 +254,7 @@ void get_pulse(const CallPtr& call) {
     const auto* named = call->parameters.find("session");
     const auto session = named != nullptr ? parse_session_id(*named) : std::optional<SessionId>(0);
     if (!session)
-        return respond(call, bad_parameter("session", "is not a session id such as s123"));
+        return respond(call, bad_parameter("session", "must be a session ID such as s123"));
     // A second look may find a right, and then it begins again.
     if (!may_read_something(*call->pass.who.rights))
         return require(call, {first_need_of(all_there_is())}, get_pulse);
@@ -261,15 +264,18 @@ void get_pulse(const CallPtr& call) {
     if (call->request.method == Method::head) return call->respond(stream_head());
     WatchHub& hub = call->services.hub;
     if (hub.stopped())
-        return respond(call,
-                       {ProblemCode::shutting_down, "the member is stopping; ask another member"});
+        return respond(
+            call, {ProblemCode::shutting_down, "the member is shutting down; use another member"});
     NewStream stream{.call = call,
                      .filter = part,
                      .place = call->services.watches.take(),
                      .attention = hub.attend(),
                      .revision = call->revision};
     if (stream.place == nullptr || !hub.has_room_for(part))
-        return respond(call, {ProblemCode::overloaded, "as many streams are open here as may"});
+        return respond(
+            call,
+            {ProblemCode::overloaded,
+             "too many event streams are open on this member; retry later or use another member"});
     const auto pulse = std::make_shared<Pulse>(stream, singled_out(*call, part, *session));
     pulse->start(std::move(stream));
 }

@@ -82,11 +82,12 @@ Result<WatchRequest, Problem> parse_watch(const Call& call) {
     asked.filter = *std::move(filter);
     if (asked.filter == WatchFilter{}) {
         return bad_parameter("prefix",
-                             "or key, locks or members is needed; prefix= watches every key");
+                             "one of prefix, key, locks or members is required; use an empty "
+                             "prefix= to watch all keys");
     }
     if (const auto* since = call.parameters.find("since")) {
         asked.since = parse_position(*since);
-        if (!asked.since) return bad_parameter("since", "is neither a revision nor an event's id");
+        if (!asked.since) return bad_parameter("since", "must be a revision or an event ID");
     }
     const auto wait = call.parameters.duration("wait", call.services.options.wait_max);
     if (!wait) return wait.error();
@@ -99,18 +100,20 @@ Result<WatchRequest, Problem> parse_watch(const Call& call) {
     if (last != nullptr && !last->empty()) {
         asked.since = parse_position(*last);
         if (!asked.since && !is_in_header)
-            return bad_parameter("last_event_id", "is none that was given out");
+            return bad_parameter("last_event_id", "must be the ID of a previous event");
         if (!asked.since) {
-            return Problem{ProblemCode::bad_header, "Last-Event-ID is none that was given out"};
+            return Problem{ProblemCode::bad_header,
+                           "Last-Event-ID must be the ID of a previous event"};
         }
         asked.resumed = true;
     }
     if (!asked.wait && call.parameters.find("values") != nullptr)
-        return bad_parameter("values", "goes with wait");
+        return bad_parameter("values", "requires the wait parameter");
     const auto snapshot = call.parameters.flag("snapshot");
     if (!snapshot) return snapshot.error();
     if (*snapshot && (asked.wait || call.parameters.find("since") != nullptr)) {
-        return bad_parameter("snapshot", "goes with a stream, and without since or wait");
+        return bad_parameter("snapshot",
+                             "applies only to streams and cannot be combined with since or wait");
     }
     asked.wants_snapshot = *snapshot;
     return asked;
@@ -122,11 +125,12 @@ Problem broken(const Start& start) {
         ",\"oldest_revision\":" + oldest + ",\"revision\":" + std::to_string(start.applied);
     if (start.foreign) {
         return {ProblemCode::other_cluster,
-                "since counts the changes of another cluster, or of this one before it was made "
-                "anew",
+                "since refers to another cluster, or to this cluster before it was restored or "
+                "recreated",
                 members};
     }
-    return {ProblemCode::compacted, "changes are kept since revision " + oldest + " only", members};
+    return {ProblemCode::compacted, "changes are retained only after revision " + oldest + "",
+            members};
 }
 
 // Answers with the first batch that holds something for it, or when its time is up. Leaves as soon
@@ -220,13 +224,14 @@ void come_again(const CallPtr& call) {
 
 void stopping(const CallPtr& call, const WatchRequest& asked) {
     if (asked.resumed) return come_again(call);
-    respond(call, {ProblemCode::shutting_down, "the member is stopping; ask another member"});
+    respond(call, {ProblemCode::shutting_down, "the member is shutting down; use another member"});
 }
 
 // The place among waiting requests, or none with the answer given.
 std::shared_ptr<void> place_among(Places& places, const CallPtr& call, const char* if_full) {
     if (call->services.hub.stopped()) {
-        respond(call, {ProblemCode::shutting_down, "the member is stopping; ask another member"});
+        respond(call,
+                {ProblemCode::shutting_down, "the member is shutting down; use another member"});
         return nullptr;
     }
     auto place = places.take();
@@ -235,12 +240,15 @@ std::shared_ptr<void> place_among(Places& places, const CallPtr& call, const cha
 }
 
 std::shared_ptr<void> place_to_wait(const CallPtr& call) {
-    return place_among(call->services.waits, call, "as many requests wait here as may");
+    return place_among(
+        call->services.waits, call,
+        "too many requests are waiting on this member; retry later or use another member");
 }
 
 Problem too_many_names() {
     return {ProblemCode::overloaded,
-            "the watches here have as many names as they may; ask for fewer"};
+            "the watches on this member have reached the limit on watched names; watch fewer keys, "
+            "prefixes or locks"};
 }
 
 void ask(const CallPtr& call, WatchRequest asked);
@@ -427,8 +435,9 @@ void watch(const CallPtr& call) {
     // Before it costs the core anything. A poll that finds something does not wait.
     if (!asked.wait && call->request.method != Method::head) {
         if (call->services.hub.stopped()) return stopping(call, asked);
-        asked.place = place_among(call->services.watches, call,
-                                  "as many event streams are open here as may be");
+        asked.place = place_among(
+            call->services.watches, call,
+            "too many event streams are open on this member; retry later or use another member");
         if (asked.place == nullptr) return;
     }
     if (asked.wait) OnceWatcher::announce(*call);

@@ -160,6 +160,8 @@ void WatchHub::age_by(const std::vector<statemachine::Ptr<statemachine::Change>>
         aged_bytes_ +=
             std::max(statemachine::footprint(*change), kept.history_bytes / kept.history_changes);
     }
+    // A quiet stream gets a bookmark whenever a quarter of the history has passed, so that it can
+    // still resume.
     if (aged_bytes_ < kept.history_bytes / 4) return;
     const auto now = std::chrono::steady_clock::now();
     if (now - told_of_age_at_ < size() * rest_for_each) return;

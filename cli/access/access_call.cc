@@ -23,7 +23,7 @@ int tell_change(const Context& context, const nlohmann::json& answer, const std:
         const std::string ended = text_of(answer, "sessions_ended");
         const bool has_ended = !ended.empty() && ended != "0";
         context.out << printable(done) << ": revision " << text_of(answer, "revision")
-                    << (has_ended ? ", sessions ended: " + ended : "") << '\n';
+                    << (has_ended ? ", sessions closed: " + ended : "") << '\n';
     }
     return exit_success;
 }

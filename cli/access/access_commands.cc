@@ -25,10 +25,11 @@ int enable_access(const Context& context) {
     if (!answer) return context.fail(answer.error());
     const bool changed = answer->value("changed", false);
     tell_change(context, *answer,
-                changed ? "access control is on" : "access control was on already");
+                changed ? "access control enabled" : "access control is already enabled");
     if (changed && context.format == Format::table) {
         context.say(
-            "anonymous may still do everything; give clients their identities, then narrow it");
+            "anonymous access is still unrestricted; give each client an identity, then run: gavel "
+            "identity set anonymous --no-policies");
     }
     return exit_success;
 }
@@ -76,23 +77,24 @@ int access_status(const Context& context) {
     const auto line = [&](const char* heading, const std::string& text) {
         context.out << heading << printable(text) << '\n';
     };
-    line("access control  ", !is_on ? "off: everybody may do everything"
+    line("access control  ", !is_on ? "disabled: all clients have full access"
                              : told->value("narrowed", false)
-                                 ? "on"
-                                 : "on, and anonymous may still do everything");
+                                 ? "enabled"
+                                 : "enabled, but anonymous access is unrestricted");
     if (!is_on) return exit_success;
     const std::string proof = text_of(*told, "proof");
-    line("you are         ", text_of(*told, "identity") + (proof == "none" ? "" : ", by " + proof));
+    line("identity        ",
+         text_of(*told, "identity") + (proof == "none" ? "" : ", authenticated by " + proof));
     const std::string policies = joined_texts(*told, "policies");
-    line("your policies   ", told->value("operator", false) ? "an operator's"
+    line("policies        ", told->value("operator", false) ? "administrator"
                              : policies.empty()             ? "none"
                                                             : policies);
     if (!told->contains("anonymous_addresses")) return exit_success;
     const std::string addresses = joined_texts(*told, "anonymous_addresses");
     const std::string missing = joined_texts(*told, "members_not_asked");
-    line("anonymous       ", (addresses.empty() ? "nobody" : addresses) +
+    line("anonymous       ", (addresses.empty() ? "no clients" : addresses) +
                                  " in the last 10 minutes" +
-                                 (missing.empty() ? "" : "; not asked: " + missing));
+                                 (missing.empty() ? "" : "; not queried: " + missing));
     return exit_success;
 }
 
@@ -132,28 +134,35 @@ int explain_right(const Context& context, const Question& question) {
 }  // namespace
 
 void add_access_commands(CLI::App& app, Action& action) {
-    auto* group = app.add_subcommand("access", "Switch access control on, see who may do what");
+    auto* group = app.add_subcommand("access", "Enable access control and check permissions");
     group->require_subcommand(1);
     group
         ->add_subcommand("enable",
-                         "Switch it on, as root on a member's machine; anonymous keeps all rights")
+                         "Enable access control; anonymous access stays unrestricted at first")
+        ->footer(
+            "Run this on a member's host, as root or as the user that runs gaveld. The member must "
+            "have been started with --socket PATH.\n\nExample:\n  gavel --endpoint unix:PATH "
+            "access enable")
         ->callback([&action] { action = enable_access; });
     group
-        ->add_subcommand("status",
-                         "Show who you are, and to an operator who comes without an identity")
+        ->add_subcommand(
+            "status", "Show your identity and policies; administrators also see anonymous clients")
         ->callback([&action] { action = access_status; });
 
     auto question = std::make_shared<Question>();
-    auto* can = group->add_subcommand("can", "Explain whether an identity may do something");
-    can->add_option("IDENTITY", question->identity, "Its name")->required();
-    can->add_option("VERB", question->verb, "What it is to do")
+    auto* can =
+        group->add_subcommand("can", "Check whether an identity has a permission, and explain why");
+    can->add_option("IDENTITY", question->identity, "Identity name")->required();
+    can->add_option("VERB", question->verb, "Operation to check")
         ->required()
         ->check(CLI::IsMember(
             {"read", "write", "acquire", "break", "quota", "schema", "history", "backup"}));
     can->add_option("NAME", question->name,
-                    "A key or lock; all below it if it ends with '/'; default: all");
-    auto* lock = can->add_flag("--of-lock", question->of_a_lock, "To read a lock, and not a key");
-    can->add_flag("--of-members", question->of_members, "To read or write the members")
+                    "Key or lock name, or a prefix that ends with '/' (default: all)");
+    auto* lock = can->add_flag("--of-lock", question->of_a_lock,
+                               "Check read access to a lock instead of a key");
+    can->add_flag("--of-members", question->of_members,
+                  "Check read or write access to the cluster membership")
         ->excludes(lock);
     can->callback([&action, question] {
         action = [question](Context& context) { return explain_right(context, *question); };

@@ -38,9 +38,10 @@ void take_limit(const std::string& text, nlohmann::json& limits) {
     const bool is_known = name == "rate" || name == "sessions" || name == "idempotency_keys" ||
                           name == "waits" || name == "streams";
     if (!is_known || (!is_number && value != "none")) {
-        throw CLI::ValidationError("--limit", "'" + text +
-                                                  "' is not rate, sessions, idempotency_keys, "
-                                                  "waits or streams with =NUMBER or =none");
+        throw CLI::ValidationError("--limit",
+                                   "'" + text +
+                                       "' is invalid; use NAME=NUMBER or NAME=none, where NAME is "
+                                       "rate, sessions, idempotency_keys, waits or streams");
     }
     limits[name] = is_number ? nlohmann::json(number) : nlohmann::json();
 }
@@ -87,7 +88,7 @@ int set_identity(const Context& context, const IdentityOptions& options) {
         if (answer)
             return tell_change(
                 context, *answer,
-                (present ? "changed the identity " : "made the identity ") + options.name);
+                (present ? "updated identity " : "created identity ") + options.name);
         if (answer.error().code != "precondition-failed" || tries_left == 0)
             return context.fail(answer.error());
     }
@@ -95,21 +96,29 @@ int set_identity(const Context& context, const IdentityOptions& options) {
 
 void add_identity_set(CLI::App& group, Action& action) {
     auto options = std::make_shared<IdentityOptions>();
-    auto* command = group.add_subcommand("set", "Make an identity, or change what is named of it");
-    command->add_option("IDENTITY", options->name, "Its name")->required();
+    auto* command = group.add_subcommand(
+        "set", "Create or update an identity; settings that are not given stay unchanged");
+    command->add_option("IDENTITY", options->name, "Identity name")->required();
     auto* policies =
-        command->add_option("--policy", options->policies, "Its policies from now on; repeatable")
+        command
+            ->add_option("--policy", options->policies,
+                         "Policy to assign, replacing the current policies; repeatable")
             ->type_name("POLICY")
             ->allow_extra_args(false);
-    command->add_flag("--no-policies", options->has_no_policies, "It may do nothing")
+    command
+        ->add_flag("--no-policies", options->has_no_policies,
+                   "Remove all policies, so that the identity has no permissions")
         ->excludes(policies);
-    auto* certificates = command
-                             ->add_option("--certificate", options->certificates,
-                                          "The certificates that prove it from now on: uri:URI, "
-                                          "dns:NAME or cn:NAME; repeatable")
-                             ->type_name("NAME")
-                             ->allow_extra_args(false);
-    command->add_flag("--no-certificates", options->has_no_certificates, "No certificate proves it")
+    auto* certificates =
+        command
+            ->add_option("--certificate", options->certificates,
+                         "Certificate name that authenticates as this identity, replacing the "
+                         "current names: uri:URI, dns:NAME or cn:NAME; repeatable")
+            ->type_name("NAME")
+            ->allow_extra_args(false);
+    command
+        ->add_flag("--no-certificates", options->has_no_certificates,
+                   "Remove all certificate names")
         ->excludes(certificates);
     const auto take = [options](const std::vector<std::string>& texts) {
         for (const auto& text : texts) take_limit(text, options->limits);
@@ -117,11 +126,12 @@ void add_identity_set(CLI::App& group, Action& action) {
     command
         ->add_option_function<std::vector<std::string>>(
             "--limit", take,
-            "rate, sessions, idempotency_keys, waits or streams, with =NUMBER or =none; repeatable")
+            "Limit as NAME=NUMBER or NAME=none, where NAME is rate, sessions, idempotency_keys, "
+            "waits or streams; repeatable")
         ->type_name("LIMIT")
         ->allow_extra_args(false);
     command->add_flag("--now", options->now,
-                      "End its sessions that have what it may no longer get");
+                      "Close the identity's sessions that hold locks or keys it may no longer use");
     command->callback([&action, options] {
         action = [options](Context& context) { return set_identity(context, *options); };
     });
@@ -130,30 +140,31 @@ void add_identity_set(CLI::App& group, Action& action) {
 }  // namespace
 
 void add_identity_commands(CLI::App& app, Action& action) {
-    auto* group = app.add_subcommand("identity", "Look at identities, make and change them");
+    auto* group = app.add_subcommand("identity", "Manage identities");
     group->require_subcommand(1);
-    group->add_subcommand("ls", "List the identities")->callback([&action] {
+    group->add_subcommand("ls", "List identities")->callback([&action] {
         action = list_identities;
     });
     auto options = std::make_shared<IdentityOptions>();
     auto* get = group->add_subcommand("get", "Print an identity as JSON");
-    get->add_option("IDENTITY", options->name, "Its name")->required();
+    get->add_option("IDENTITY", options->name, "Identity name")->required();
     get->callback([&action, options] {
         action = [options](Context& context) {
             return show_document(context, access_target("identities", options->name));
         };
     });
     add_identity_set(*group, action);
-    auto* rm = group->add_subcommand("rm", "Remove an identity and its tokens");
-    rm->add_option("IDENTITY", options->name, "Its name")->required();
-    rm->add_flag("--now", options->now, "End its sessions at once, and not by their TTLs");
+    auto* rm = group->add_subcommand("rm", "Remove an identity and its access tokens");
+    rm->add_option("IDENTITY", options->name, "Identity name")->required();
+    rm->add_flag("--now", options->now,
+                 "Close the identity's sessions now instead of letting them expire");
     rm->callback([&action, options] {
         action = [options](Context& context) {
             return send_change(context,
                                {.method = "DELETE",
                                 .target = access_target("identities", options->name, options->now),
                                 .needs_key = true},
-                               "removed the identity " + options->name);
+                               "removed identity " + options->name);
         };
     });
 }

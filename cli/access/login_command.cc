@@ -39,7 +39,7 @@ Result<std::string, ConfigError> read_typed_token(const Context& context) {
         termios hidden = terminal_before;
         hidden.c_lflag = (hidden.c_lflag & ~tcflag_t{ECHO}) | ECHONL;
         ::tcsetattr(STDIN_FILENO, TCSANOW, &hidden);
-        context.err << "token: " << std::flush;
+        context.err << "Access token: " << std::flush;
     }
     auto token = tls::read_token(STDIN_FILENO, "standard input", is_typed);
     if (is_typed) ::tcsetattr(STDIN_FILENO, TCSANOW, &terminal_before);
@@ -69,23 +69,24 @@ Result<Login, Complaint> find_login(const Context& context, std::string name) {
     if (name.empty()) name = flags.cluster.empty() ? context.variables.cluster : flags.cluster;
     if (name.empty()) name = all->default_name;
     if (!is_cluster_name(name))
-        return Complaint{"name the cluster: 1 to 63 of letters, digits, '-' and '_'"};
+        return Complaint{"specify a cluster name of 1 to 63 letters, digits, '-' or '_'"};
     const auto known = all->by_name.find(name);
     if (known != all->by_name.end()) {
         if (!flags.endpoints.empty() || flags.tls.any()) {
-            return Complaint{name + " has its endpoints and files in " +
-                             context.places.clusters_file + ": change them there"};
+            return Complaint{name + " is already defined in " + context.places.clusters_file +
+                             "; edit that file to change its endpoints or TLS files"};
         }
         return Login{name, known->second};
     }
     if (flags.endpoints.empty())
-        return Complaint{"there is no cluster " + name + " yet: give its --endpoint"};
+        return Complaint{"cluster " + name + " is not defined yet; specify its --endpoint"};
     return Login{name, {flags.endpoints, flags.tls}, true};
 }
 
 int log_in(const Context& context, const std::string& name) {
     const std::string& clusters_file = context.places.clusters_file;
-    if (clusters_file.empty()) return context.fail("gavel login needs HOME or XDG_CONFIG_HOME");
+    if (clusters_file.empty())
+        return context.fail("gavel login requires HOME or XDG_CONFIG_HOME to be set");
     const auto login = find_login(context, name);
     if (!login) return context.fail(login.error().text);
     const std::string& given = context.flags.tls.token;
@@ -100,11 +101,13 @@ int log_in(const Context& context, const std::string& name) {
     const auto told = call_json(client, {.target = "/v1/access"});
     if (!told) return context.fail(told.error());
     if (!told->value("enabled", false))
-        return context.fail("this cluster has no access control, so it needs no token");
+        return context.fail(
+            "access control is not enabled on this cluster, so no access token is needed");
     if (!text_of(*told, "proof").starts_with("token "))
-        return context.fail("this cluster does not know the token");
+        return context.fail("the cluster does not recognise this access token");
     if (text_of(*told, "identity") == "an invitation")
-        return context.fail("that is an invitation, for gaveld --join-token-file");
+        return context.fail(
+            "this is a join token, not an access token; pass it to gaveld --join-token-file");
 
     const bool has_own_file = !login->is_new && !login->cluster.tls.token.empty();
     const std::string path =
@@ -121,7 +124,7 @@ int log_in(const Context& context, const std::string& name) {
     } else if (context.format == Format::value) {
         context.out << printable(text_of(*told, "identity")) << '\n';
     } else {
-        context.out << printable("gavel --cluster " + login->name + " now calls as " +
+        context.out << printable("gavel --cluster " + login->name + " now authenticates as " +
                                  text_of(*told, "identity"))
                     << '\n';
     }
@@ -133,8 +136,11 @@ int log_in(const Context& context, const std::string& name) {
 void add_login_command(CLI::App& app, Action& action) {
     auto name = std::make_shared<std::string>();
     auto* command = app.add_subcommand(
-        "login", "Keep a token for a named cluster; it comes from standard input or --token-file");
-    command->add_option("CLUSTER", *name, "Its name; a new one takes --endpoint, --ca and --cert");
+        "login",
+        "Save an access token for a named cluster, read from standard input or --token-file");
+    command->add_option(
+        "CLUSTER", *name,
+        "Cluster name; for a new cluster, also pass --endpoint and any --ca and --cert");
     command->callback(
         [&action, name] { action = [name](Context& context) { return log_in(context, *name); }; });
 }

@@ -23,8 +23,9 @@ struct PolicyOptions {
 nlohmann::json rule_from(const std::string& realm, const std::string& text) {
     const auto equals = text.rfind('=');
     if (equals == std::string::npos) {
-        throw CLI::ValidationError("--" + realm,
-                                   "'" + text + "' is not NAME=VERB,…, as app/=read is");
+        throw CLI::ValidationError(
+            "--" + realm,
+            "'" + text + "' is not a valid rule; use NAME=VERB[,VERB...], such as app/=read");
     }
     return {{realm, text.substr(0, equals)}, {"allow", split_endpoints(text.substr(equals + 1))}};
 }
@@ -53,16 +54,16 @@ int set_policy(const Context& context, const PolicyOptions& options) {
                         .target = access_target("policies", options.name, options.now),
                         .body = *body,
                         .needs_key = true},
-                       "set the policy " + options.name);
+                       "set policy " + options.name);
 }
 
 void add_policy_set(CLI::App& group, Action& action) {
     auto options = std::make_shared<PolicyOptions>();
-    auto* command = group.add_subcommand("set", "Set a policy, in place of the one there was");
-    command->add_option("POLICY", options->name, "Its name")->required();
-    auto* file =
-        add_name(*command, "--file", options->file, "The policy as JSON; - for standard input")
-            ->type_name("FILE");
+    auto* command = group.add_subcommand("set", "Create or replace a policy");
+    command->add_option("POLICY", options->name, "Policy name")->required();
+    auto* file = add_name(*command, "--file", options->file,
+                          "JSON file with the policy, or - for standard input")
+                     ->type_name("FILE");
     const auto add_rules = [&](const std::string& realm, const std::string& help) {
         const auto take = [options, realm](const std::vector<std::string>& texts) {
             for (const auto& text : texts) options->rules.push_back(rule_from(realm, text));
@@ -73,21 +74,24 @@ void add_policy_set(CLI::App& group, Action& action) {
             ->excludes(file);
     };
     add_rules("config",
-              "NAME=VERB,… with read, write, history, quota, schema, backup; repeatable. app/ "
-              "covers all below it, no name all");
-    add_rules("locks", "The same with read, acquire, break");
+              "Rule for keys, as NAME=VERB[,VERB...]; repeatable. Verbs: read, write, history, "
+              "quota, schema, backup. A NAME that ends with '/' is a prefix, and an empty NAME "
+              "matches all keys");
+    add_rules("locks", "Rule for locks, in the same form as --config. Verbs: read, acquire, break");
     add_choice(
         *command, "--members", {"read", "write"},
         [options](std::size_t chosen) {
             options->rules.push_back({{"members", chosen == 0 ? "read" : "write"}});
         },
-        "read: status, metrics and members; write: changes of members, too")
+        "Access to the cluster: read allows status, metrics and the member list; write also allows "
+        "membership changes")
         ->excludes(file);
     command
         ->add_flag("--operator", options->is_operator,
-                   "Allow everything, changes of access included")
+                   "Grant administrator access, including changes to access control")
         ->excludes(file);
-    command->add_flag("--now", options->now, "End the sessions that have what it no longer allows");
+    command->add_flag("--now", options->now,
+                      "Close the sessions that hold locks or keys the policy no longer allows");
     command->callback([&action, options] {
         if (options->file.empty() && options->rules.empty() && !options->is_operator) {
             throw CLI::RequiredError("--config, --locks, --members, --operator or --file");
@@ -99,28 +103,26 @@ void add_policy_set(CLI::App& group, Action& action) {
 }  // namespace
 
 void add_policy_commands(CLI::App& app, Action& action) {
-    auto* group = app.add_subcommand("policy", "Look at policies, set them");
+    auto* group = app.add_subcommand("policy", "Manage access policies");
     group->require_subcommand(1);
-    group->add_subcommand("ls", "List the policies")->callback([&action] {
-        action = list_policies;
-    });
+    group->add_subcommand("ls", "List policies")->callback([&action] { action = list_policies; });
     auto name = std::make_shared<std::string>();
     auto* get = group->add_subcommand("get", "Print a policy as JSON");
-    get->add_option("POLICY", *name, "Its name")->required();
+    get->add_option("POLICY", *name, "Policy name")->required();
     get->callback([&action, name] {
         action = [name](Context& context) {
             return show_document(context, access_target("policies", *name));
         };
     });
     add_policy_set(*group, action);
-    auto* rm = group->add_subcommand("rm", "Remove a policy that no identity has");
-    rm->add_option("POLICY", *name, "Its name")->required();
+    auto* rm = group->add_subcommand("rm", "Remove a policy that is not assigned to any identity");
+    rm->add_option("POLICY", *name, "Policy name")->required();
     rm->callback([&action, name] {
         action = [name](Context& context) {
             return send_change(
                 context,
                 {.method = "DELETE", .target = access_target("policies", *name), .needs_key = true},
-                "removed the policy " + *name);
+                "removed policy " + *name);
         };
     });
 }

@@ -37,12 +37,15 @@ Result<nlohmann::json, Failure> ask_for_token(const Context& context, Client& cl
     const std::string lost = text_of(*made, "id");
     made = call_json(client, call);
     if (!client.call({.method = "DELETE", .target = access_target("tokens", lost)})) {
-        context.say("the secret of token " + lost + " was lost on the way: revoke that token");
+        context.say(
+            "the response with the secret of a new token was lost; revoke the token with: gavel "
+            "token rm " +
+            lost);
     }
     if (!made || made->contains("token")) return made;
     return Failure{
         .code = "bad-answer",
-        .detail = "the answer with the secret of token " + text_of(*made, "id") + " was lost"};
+        .detail = "the response with the secret of token " + text_of(*made, "id") + " was lost"};
 }
 
 int make_and_show_token(const Context& context, const std::string& target,
@@ -64,7 +67,9 @@ int make_and_show_token(const Context& context, const std::string& target,
     if (file) {
         auto complaint = file->write(text_of(*made, "token") + '\n');
         if (!complaint) complaint = file->finish();
-        if (complaint) return context.fail(complaint->text + "; token " + id + " is of no use now");
+        if (complaint)
+            return context.fail(complaint->text + "; token " + id +
+                                " was created, but its secret could not be saved");
         made->erase("token");
     }
     if (context.format == Format::json || context.format == Format::jsonl) {
@@ -89,7 +94,7 @@ int create_token(const Context& context, const TokenOptions& options) {
 int list_tokens(const Context& context, const std::string& identity) {
     const Column whose{"IDENTITY", [](const nlohmann::json& token) {
                            return token.contains("invites")
-                                      ? "(invites " + text_of(token, "invites") + ')'
+                                      ? "(join token for " + text_of(token, "invites") + ')'
                                       : text_of(token, "identity");
                        }};
     const auto or_never = [](const char* heading, const char* member) {
@@ -119,36 +124,39 @@ int revoke_token(const Context& context, const TokenOptions& options) {
 
 void add_token_file(CLI::App& command, TokenOptions& options) {
     add_name(command, "--file", options.file,
-             "Write it there, for its owner alone, and do not print it")
+             "Write the token to this file, readable only by its owner, instead of printing it")
         ->type_name("FILE");
 }
 
 }  // namespace
 
 void add_token_commands(CLI::App& app, Action& action) {
-    auto* group = app.add_subcommand("token", "Make, list and revoke access tokens");
+    auto* group = app.add_subcommand("token", "Manage access tokens");
     group->require_subcommand(1);
     auto options = std::make_shared<TokenOptions>();
 
-    auto* create = group->add_subcommand("create", "Make a token and print it, this once");
-    create->add_option("IDENTITY", options->name, "Whom it proves")->required();
-    add_duration(*create, "--ttl", options->ttl, "It expires after so long; default: never",
+    auto* create = group->add_subcommand(
+        "create", "Create an access token and print it; it cannot be shown again");
+    create->add_option("IDENTITY", options->name, "Identity that the token authenticates as")
+        ->required();
+    add_duration(*create, "--ttl", options->ttl, "Time until the token expires (default: never)",
                  std::chrono::seconds(1), std::chrono::hours(24 * 3'660));
-    create->add_option("--note", options->note, "What it is for");
+    create->add_option("--note", options->note, "Description of the token's purpose");
     add_token_file(*create, *options);
     create->callback([&action, options] {
         action = [options](Context& context) { return create_token(context, *options); };
     });
 
-    auto* ls = group->add_subcommand("ls", "List tokens and invitations, with their last use");
-    add_name(*ls, "IDENTITY", options->name, "Only its tokens");
+    auto* ls = group->add_subcommand(
+        "ls", "List access tokens and join tokens, and when they were last used");
+    add_name(*ls, "IDENTITY", options->name, "List only this identity's tokens");
     ls->callback([&action, options] {
         action = [options](Context& context) { return list_tokens(context, options->name); };
     });
 
-    auto* rm = group->add_subcommand("rm", "Revoke a token or an invitation");
-    add_name(*rm, "ID", options->name, "As gavel token ls shows it")->required();
-    rm->add_flag("--now", options->now, "End all sessions of its identity, too");
+    auto* rm = group->add_subcommand("rm", "Revoke an access token or a join token");
+    add_name(*rm, "ID", options->name, "Token ID, as shown by gavel token ls")->required();
+    rm->add_flag("--now", options->now, "Also close all sessions of the token's identity");
     rm->callback([&action, options] {
         action = [options](Context& context) { return revoke_token(context, *options); };
     });
@@ -156,9 +164,9 @@ void add_token_commands(CLI::App& app, Action& action) {
 
 void add_invite_command(CLI::App& members, Action& action) {
     auto options = std::make_shared<TokenOptions>();
-    auto* command =
-        members.add_subcommand("invite", "Make a token that lets one newcomer join within an hour");
-    command->add_option("NAME", options->name, "The newcomer's --name")->required();
+    auto* command = members.add_subcommand(
+        "invite", "Create a join token that lets one new member join within an hour");
+    command->add_option("NAME", options->name, "The --name of the joining member")->required();
     add_token_file(*command, *options);
     command->callback([&action, options] {
         action = [options](Context& context) {

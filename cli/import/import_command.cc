@@ -28,7 +28,8 @@ void say_some(const Context& context, const std::vector<std::string>& lines, boo
     const std::size_t shown = says_all ? lines.size() : std::min<std::size_t>(lines.size(), 20);
     for (std::size_t i = 0; i < shown; ++i) context.say(lines[i], Tone::warning);
     if (lines.size() > shown)
-        context.say("and " + std::to_string(lines.size() - shown) + " more, which --dry-run names");
+        context.say("and " + std::to_string(lines.size() - shown) +
+                    " more; use --dry-run to list them all");
 }
 
 void print_imported(const Context& context, const ImportPlan& plan, bool is_dry) {
@@ -37,9 +38,9 @@ void print_imported(const Context& context, const ImportPlan& plan, bool is_dry)
     } else if (context.format == Format::table) {
         context.out << (is_dry ? "would copy " : "copied ") << plan.keys.size()
                     << (plan.keys.size() == 1 ? " key" : " keys");
-        context.out << "; there already: " << plan.same << ", replaced: " << plan.different.size()
-                    << ", ephemeral: " << plan.ephemeral.size() << ", unfit: " << plan.unfit.size()
-                    << '\n';
+        context.out << "; unchanged: " << plan.same << ", replaced: " << plan.different.size()
+                    << ", ephemeral: " << plan.ephemeral.size()
+                    << ", invalid: " << plan.unfit.size() << '\n';
     } else {
         print_json(context, {{"copied", plan.keys.size()},
                              {"replaced", plan.different.size()},
@@ -55,14 +56,16 @@ std::optional<int> judge_plan(const Context& context, const ImportPlan& plan,
                               const ImportOptions& options) {
     say_some(context, plan.ephemeral, options.is_dry);
     if (!plan.ephemeral.empty())
-        context.say("these are left out; --with-ephemeral copies them as ordinary keys");
+        context.say(
+            "ephemeral keys are skipped; use --with-ephemeral to copy them as ordinary keys");
     say_some(context, plan.different, options.is_dry);
     say_some(context, plan.unfit, options.is_dry);
     if (!plan.unfit.empty() && !options.skips_unfit)
-        return context.fail("nothing was written; --skip-unfit leaves the unfit keys out",
-                            exit_invalid);
+        return context.fail(
+            "nothing was written; use --skip-unfit to skip the keys that cannot be imported",
+            exit_invalid);
     if (!plan.different.empty() && !options.overwrites)
-        return context.fail("nothing was written; --overwrite replaces the keys that differ",
+        return context.fail("nothing was written; use --overwrite to replace the keys that differ",
                             exit_conflict);
     return std::nullopt;
 }
@@ -94,16 +97,17 @@ int import_keys(const Context& context, ImportOptions options) {
                             consul.has_value(), options.copies_ephemeral};
     ImportPlan plan = plan_import(*std::move(found), rules);
     if (plan.found == 0 && !options.from.empty())
-        return context.fail("there is no key at or below " + options.from, exit_not_found);
+        return context.fail("the source has no key at or under " + options.from, exit_not_found);
     const auto is_empty = [](const auto& key) { return key.second.value.empty(); };
     if (options.service == "etcd" && !plan.keys.empty() && std::ranges::all_of(plan.keys, is_empty))
-        context.say("all values are empty, as in an export with --keys-only", Tone::warning);
+        context.say("all values are empty; check that the export was not created with --keys-only",
+                    Tone::warning);
     if (const auto failure = take_out_present(context, plan, rules)) return context.fail(*failure);
     if (const auto code = judge_plan(context, plan, options)) return *code;
     if (const auto failure = options.is_dry ? std::nullopt : writer.write(plan.keys)) {
         context.say("copied " + std::to_string(writer.written()) + " of " +
                     std::to_string(plan.keys.size()) +
-                    " keys; once the cause is gone, the same command goes on from there");
+                    " keys; fix the error, then run the same command again to resume");
         if (writer.written() > 0) return context.fail(describe(*failure), exit_in_doubt);
         return context.fail(*failure);
     }
@@ -117,17 +121,19 @@ void add_import_of(CLI::App& group, Action& action, const char* service, const c
     auto* command = group.add_subcommand(service, help);
     command->add_option(source, options->source, source_help)->required();
     add_name(*command, "--from", options->from,
-             "Only this key and the keys below it, with that part of their names taken off");
-    add_name(*command, "--to", options->to, "Put the keys below this name");
-    add_name(*command, "--consul-endpoint", options->consul_endpoint,
-             "The --consul-listen of a member, for keys with flags or with an empty segment")
+             "Import only this key and the keys under it, and strip this prefix from their names");
+    add_name(*command, "--to", options->to, "Prefix to add to the imported keys");
+    add_name(
+        *command, "--consul-endpoint", options->consul_endpoint,
+        "A member's --consul-listen address; required for keys with flags or empty path segments")
         ->type_name("URL");
-    command->add_flag("--overwrite", options->overwrites, "Replace keys that have another value");
-    command->add_flag("--skip-unfit", options->skips_unfit,
-                      "Leave out the keys that cannot be copied");
+    command->add_flag("--overwrite", options->overwrites,
+                      "Replace existing keys that have a different value");
+    command->add_flag("--skip-unfit", options->skips_unfit, "Skip keys that cannot be imported");
     command->add_flag("--with-ephemeral", options->copies_ephemeral,
-                      "Copy the keys of sessions and leases, too, as ordinary keys");
-    command->add_flag("--dry-run", options->is_dry, "Show what would be copied, and write nothing");
+                      "Also copy keys that belong to sessions or leases, as ordinary keys");
+    command->add_flag("--dry-run", options->is_dry,
+                      "Show what would be copied without writing anything");
     add_note_options(*command, options->note);
     command->callback([&action, options] {
         action = [options](Context& context) { return import_keys(context, *options); };
@@ -137,14 +143,14 @@ void add_import_of(CLI::App& group, Action& action, const char* service, const c
 }  // namespace
 
 void add_import_commands(CLI::App& app, Action& action) {
-    auto* group = app.add_subcommand("import", "Copy keys from Consul, etcd or ZooKeeper");
+    auto* group = app.add_subcommand("import", "Import keys from Consul, etcd or ZooKeeper");
     group->require_subcommand(1);
-    add_import_of(*group, action, "consul", "Copy the keys of an export of Consul", "FILE",
-                  "What consul kv export prints; '-' for standard input");
-    add_import_of(*group, action, "etcd", "Copy the keys of an export of etcd", "FILE",
-                  "What etcdctl get --prefix '' -w json prints; '-' for standard input");
-    add_import_of(*group, action, "zookeeper", "Copy the znodes of a running ZooKeeper", "ADDRESS",
-                  "HOST:PORT of one of its servers");
+    add_import_of(*group, action, "consul", "Import keys from a Consul KV export", "FILE",
+                  "Output of consul kv export, or - for standard input");
+    add_import_of(*group, action, "etcd", "Import keys from an etcd JSON export", "FILE",
+                  "Output of etcdctl get --prefix '' -w json, or - for standard input");
+    add_import_of(*group, action, "zookeeper", "Import znodes from a running ZooKeeper ensemble",
+                  "ADDRESS", "Connection string: HOST[:PORT][,HOST[:PORT]...][/CHROOT]");
 }
 
 }  // namespace gavel::cli

@@ -22,24 +22,25 @@ std::optional<std::string> new_name_of(std::string_view name, const ImportRules&
 
 std::string why_not_imported(const std::string& name, const ImportedKey& key,
                              const ImportRules& rules) {
-    if (name.empty()) return "its name would be empty";
-    if (name.size() > 400) return "its name is longer than 400 bytes";
+    if (name.empty()) return "the key name would be empty";
+    if (name.size() > 400) return "the key name is longer than 400 bytes";
     // Consul writes this character for each byte that is not.
     if (!valid_utf8(name) || name.find("\xEF\xBF\xBD") != std::string::npos)
-        return "its name is not UTF-8";
+        return "the key name is not valid UTF-8";
     for (std::string_view rest = name; !rest.empty(); rest.remove_prefix(1)) {
-        if (begins_with_control(rest)) return "its name has a control character";
+        if (begins_with_control(rest)) return "the key name contains a control character";
     }
-    if (key.value.size() > 1U << 20U) return "its value is larger than 1 MiB";
+    if (key.value.size() > 1U << 20U) return "the value is larger than 1 MiB";
     if (!needs_consul_api(name, key)) return "";
     if (!rules.has_consul_endpoint)
-        return key.flags != 0 || key.clears_flags
-                   ? "it has flags, here or in the cluster, which need --consul-endpoint"
-                   : "a segment of its name is empty, '.' or '..', which needs --consul-endpoint";
+        return key.flags != 0 || key.clears_flags ? "the key has Consul flags in the source or in "
+                                                    "the cluster, which requires --consul-endpoint"
+                                                  : "the key name has a segment that is empty, '.' "
+                                                    "or '..', which requires --consul-endpoint";
     // Only a transaction takes every name: a path with an unprintable character is refused.
     const bool is_ascii = std::ranges::all_of(name, [](unsigned char c) { return c < 0x80; });
     const std::size_t most = has_odd_segment(name) || !is_ascii ? batched_bytes_max : 512U << 10U;
-    return key.value.size() > most ? "its value is too large for Consul's API" : "";
+    return key.value.size() > most ? "the value is too large for the Consul API" : "";
 }
 
 std::string tree_named(std::string_view given, bool drops_first_slash) {
@@ -59,11 +60,11 @@ ImportPlan plan_import(std::vector<ForeignKey> found, const ImportRules& rules) 
         if (!renamed) continue;
         ++plan.found;
         if (one.is_denied) {
-            plan.unfit.push_back(one.name + ": it may not be read");
+            plan.unfit.push_back(one.name + ": permission denied by the source");
             continue;
         }
         if (one.is_ephemeral && !rules.copies_ephemeral) {
-            plan.ephemeral.push_back(one.name + ": it belongs to a session or a lease");
+            plan.ephemeral.push_back(one.name + ": belongs to a session or a lease");
             continue;
         }
         const std::string& name = *renamed;
@@ -72,7 +73,7 @@ ImportPlan plan_import(std::vector<ForeignKey> found, const ImportRules& rules) 
         ImportedKey key{std::move(one.value), one.flags};
         std::string why = why_not_imported(name, key, rules);
         if (why.empty() && !plan.keys.try_emplace(name, std::move(key)).second)
-            why = "another key becomes " + name + ", too";
+            why = "another key also maps to " + name;
         if (!why.empty()) plan.unfit.push_back(one.name + ": " + why);
     }
     return plan;

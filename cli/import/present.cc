@@ -19,17 +19,17 @@ void compare_with_present(ImportPlan& plan, const ImportRules& rules, const nloh
 
     // A write would leave it with its holder, whose end may delete it.
     const std::string why = marks.contains("session")
-                                ? "a session of Consul's API holds it in the cluster"
+                                ? "the existing key is locked by a Consul session"
                                 : why_not_imported(name, key, rules);
     if (!why.empty()) {
         plan.unfit.push_back(name + ": " + why);
         plan.keys.erase(found);
     } else if (item.contains("session")) {
-        plan.different.push_back(name + ": the cluster has it as an ephemeral key");
+        plan.different.push_back(name + ": the existing key is ephemeral");
     } else if (flags != std::to_string(key.flags)) {
-        plan.different.push_back(name + ": the cluster has other flags");
+        plan.different.push_back(name + ": the existing key has different flags");
     } else if (text_of(item, "value") != base64(key.value)) {
-        plan.different.push_back(name + ": the cluster has another value");
+        plan.different.push_back(name + ": the existing key has a different value");
     } else {
         ++plan.same;
         plan.keys.erase(found);

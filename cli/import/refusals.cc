@@ -8,7 +8,9 @@
 namespace gavel::cli {
 
 Failure changed_meanwhile(const std::string& key) {
-    return {.status = 412, .code = "precondition-failed", .detail = key + " has changed meanwhile"};
+    return {.status = 412,
+            .code = "precondition-failed",
+            .detail = key + " was modified during the import"};
 }
 
 Failure in_own_terms(Failure failure, const nlohmann::json& operations) {
@@ -17,7 +19,9 @@ Failure in_own_terms(Failure failure, const nlohmann::json& operations) {
         const auto& first = answer.at("Errors").at(0);
         const std::string key = text_of(operations.at(first.value("OpIndex", 0U)).at("KV"), "Key");
         if (text_of(first, "What") != "Permission denied") return changed_meanwhile(key);
-        return {.status = 403, .code = "forbidden", .detail = "you may not read and write " + key};
+        return {.status = 403,
+                .code = "forbidden",
+                .detail = "read and write permission is required for " + key};
     }
     // Its statuses are only those that Consul's clients expect.
     const std::map<std::string, int> statuses{{"quota-exceeded", 507},

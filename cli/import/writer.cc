@@ -24,7 +24,8 @@ std::optional<Failure> ImportWriter::check_consul_endpoint() {
     };
     const auto greeting = call_consul({.target = "/"});
     if (!greeting) return greeting.error();
-    if (greeting->body != "Consul Agent") return refuse("is not the --consul-listen of a gaveld");
+    if (greeting->body != "Consul Agent")
+        return refuse("is not the --consul-listen address of a Gavel member");
 
     // In one cluster no read is at an earlier revision than the one before.
     std::uint64_t latest = 0;
@@ -38,10 +39,11 @@ std::optional<Failure> ImportWriter::check_consul_endpoint() {
             return Failure{.status = 403,
                            .code = "forbidden",
                            .detail =
-                               "--consul-endpoint takes a token or a certificate; the rights of "
-                               "the socket do not count there"};
+                               "--consul-endpoint requires an access token or a certificate; the "
+                               "privileges of the Unix socket do not apply there"};
         }
-        if (revision < std::exchange(latest, revision)) return refuse("belongs to another cluster");
+        if (revision < std::exchange(latest, revision))
+            return refuse("belongs to a different cluster");
     }
     return std::nullopt;
 }

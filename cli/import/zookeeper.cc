@@ -1,5 +1,6 @@
 // ZooKeeper has no export, so its tree is read by its own protocol: a session, getData and
 // getChildren. Numbers are big-endian, and each text and message follows its length.
+#include <algorithm>
 #include <boost/asio/read.hpp>
 #include <boost/asio/write.hpp>
 #include <optional>
@@ -42,6 +43,8 @@ private:
 
 class ZooSession {
 public:
+    explicit ZooSession(std::string chroot) : chroot_(std::move(chroot)) {}
+
     // After each of these, trouble() tells whether the connection still counts.
     void open(const Address& address) {
         const auto dialling =
@@ -64,7 +67,8 @@ public:
     static constexpr std::int32_t no_right = -102;
 
     // Gives ZooKeeper's error, 0 for none, and the rest of the answer.
-    std::pair<std::int32_t, ZooMessage> ask(std::size_t operation, const std::string& path) {
+    std::pair<std::int32_t, ZooMessage> ask(std::size_t operation, const std::string& relative) {
+        const std::string path = relative == "/" && !chroot_.empty() ? chroot_ : chroot_ + relative;
         std::string request;
         for (const std::size_t number : {++requests_, operation, path.size()})
             append_int32(request, number);
@@ -72,7 +76,7 @@ public:
         answer.take(12);
         const std::int32_t error = answer.int32();
         if (error != 0 && error != no_node && error != no_right)
-            fail("error " + std::to_string(error) + " at " + path);
+            fail("error " + std::to_string(error) + " while reading " + path);
         return {error, std::move(answer)};
     }
 
@@ -99,7 +103,8 @@ private:
             return ZooMessage(trouble_.empty() ? bytes : "");
         };
         const std::int32_t size = receive(4).int32();
-        if (size < 0 || size > message_bytes_max) fail("what answers is no ZooKeeper");
+        if (size < 0 || size > message_bytes_max)
+            fail("the server does not use the ZooKeeper protocol");
         return receive(trouble_.empty() ? size : 0);
     }
 
@@ -110,13 +115,14 @@ private:
         begin([&outcome](boost::system::error_code error, std::size_t) { outcome = error; });
         io_.restart();
         io_.run_for(std::chrono::seconds(10));
-        if (outcome && *outcome) fail("the connection has ended: " + outcome->message());
+        if (outcome && *outcome) fail("the connection was closed: " + outcome->message());
         if (outcome) return;
-        fail("no answer within 10 s");
+        fail("no response within 10 s");
         socket_.close();
         io_.run();
     }
 
+    std::string chroot_;
     boost::asio::io_context io_{1};
     boost::asio::ip::tcp::socket socket_{io_};
     std::size_t requests_{};
@@ -134,7 +140,7 @@ std::vector<std::string> read_znode(ZooSession& session, const std::string& path
     key.is_ephemeral = data.take(8) != std::string(8, '\0');
     data.take(4);
     const bool has_children = data.int32() > 0;
-    if (!data.is_whole()) session.fail("an answer ends too early");
+    if (!data.is_whole()) session.fail("the response is truncated");
     if (!key.value.empty() || (!has_children && path != "/")) keys.push_back(std::move(key));
 
     std::vector<std::string> children;
@@ -144,29 +150,68 @@ std::vector<std::string> read_znode(ZooSession& session, const std::string& path
     if (gone != 0) return children;
     for (std::int32_t left = listed.int32(); left > 0 && listed.is_whole(); --left)
         children.push_back((path == "/" ? path : path + '/') + listed.text());
-    if (!listed.is_whole()) session.fail("an answer ends too early");
+    if (!listed.is_whole()) session.fail("the response is truncated");
     return children;
 }
 
-}  // namespace
-
-ForeignKeys read_zookeeper(const std::string& address, const std::string& root) {
-    const auto parsed = parse_address(address);
-    if (!parsed) return Complaint{address + ": " + parsed.error().what};
-    ZooSession session;
-    session.open(*parsed);
+ForeignKeys read_tree(ZooSession& session, const std::string& chroot, const std::string& root) {
+    if (!chroot.empty() && session.ask(ZooSession::get_data, "/").first == ZooSession::no_node)
+        session.fail("the chroot " + chroot + " does not exist");
     std::vector<ForeignKey> keys;
     std::vector<std::string> paths{root};
     while (!paths.empty() && session.trouble().empty()) {
         const std::string path = std::move(paths.back());
         paths.pop_back();
         for (std::string& child : read_znode(session, path, keys)) {
-            if (child != "/zookeeper") paths.push_back(std::move(child));
+            if (chroot + child != "/zookeeper") paths.push_back(std::move(child));
         }
     }
-    if (!session.trouble().empty())
-        return Complaint{"ZooKeeper at " + address + ": " + session.trouble()};
+    if (!session.trouble().empty()) return Complaint{session.trouble()};
     return keys;
+}
+
+}  // namespace
+
+Result<ZooKeeperAddress, Complaint> parse_zookeeper_address(const std::string& text) {
+    if (text.find("://") != std::string::npos)
+        return Complaint{"'" + text + "' is not a ZooKeeper connection string: remove the scheme"};
+    const std::size_t slash = std::min(text.find('/'), text.size());
+    ZooKeeperAddress address{.chroot = text.substr(slash)};
+    while (address.chroot.ends_with('/')) address.chroot.pop_back();
+    for (std::size_t begin = 0; begin <= slash;) {
+        const std::size_t end = std::min(text.find(',', begin), slash);
+        std::string server = text.substr(begin, end - begin);
+        server.erase(0, server.find_first_not_of(' '));
+        server.erase(server.find_last_not_of(' ') + 1);
+        if (server.empty())
+            return Complaint{"'" + text +
+                             "' is not a ZooKeeper connection string: a host is missing"};
+        if (server.find(':') == std::string::npos || server.ends_with(']')) server += ":2181";
+        const auto parsed = parse_address(server);
+        if (!parsed) return Complaint{parsed.error().what};
+        address.servers.push_back(*parsed);
+        begin = end + 1;
+    }
+    return address;
+}
+
+ForeignKeys read_zookeeper(const std::string& address, const std::string& root) {
+    const auto parsed = parse_zookeeper_address(address);
+    if (!parsed) return parsed.error();
+    std::string errors;
+    for (const Address& server : parsed->servers) {
+        const std::string subject = "ZooKeeper at " + to_string(server) + ": ";
+        ZooSession session(parsed->chroot);
+        session.open(server);
+        if (!session.trouble().empty()) {
+            errors += (errors.empty() ? "" : "; ") + subject + session.trouble();
+            continue;
+        }
+        auto keys = read_tree(session, parsed->chroot, root);
+        if (!keys) return Complaint{subject + keys.error().text};
+        return keys;
+    }
+    return Complaint{errors};
 }
 
 }  // namespace gavel::cli

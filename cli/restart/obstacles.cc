@@ -2,32 +2,24 @@
 
 #include <algorithm>
 
-#include "doctor/alarms.h"
+#include "alarms/queries.h"
 
 namespace gavel::cli {
 namespace {
 
 // Empty: nothing.
 std::string trouble_of(const KnownMember& voter, const MemberStatus& view, std::uint64_t since) {
-    const auto is_alarm = [&](const std::string& beginning) {
-        return std::ranges::any_of(
-            view.alarms, [&](const std::string& alarm) { return alarm.starts_with(beginning); });
-    };
-    const std::string number = std::to_string(voter.id);
-    if (is_alarm("the state differs from that of member " + number + " ")) {
-        return "has another state";
-    }
-    if (!voter.is_heard() || !voter.is_connected) return "is not heard from";
-    const auto is_of_its_disk = [&voter](const std::string& alarm) {
-        return doctor::is_alarm_of_disk(alarm, voter.id);
-    };
-    if (std::ranges::any_of(view.alarms, is_of_its_disk)) return "cannot write to its disk";
+    if (has_alarm_about(view.alarms, AlarmCode::state_diverged, voter.id))
+        return "has a diverged state";
+    if (!voter.is_heard() || !voter.is_connected) return "is unreachable";
+    if (has_alarm_about(view.alarms, AlarmCode::member_disk_unwritable, voter.id))
+        return "cannot write to its disk";
     // One that drains answers everything, and is certain to stop.
     if (!voter.is_ready) return "is not ready";
     if (!voter.lag || *voter.lag > KnownMember::lag_limit) return "has not caught up";
     // A program of level 1 tells its hash only at every 1,024th slot, which may be hours away.
     if (voter.newest_level > 1 && voter.compared.value_or(since) < since) {
-        return "has not yet been found to have the same state";
+        return "has not had its state verified yet";
     }
     return {};
 }
@@ -39,7 +31,7 @@ void add_broken_links(const Asked& view, std::uint64_t stopping, std::vector<std
     for (const KnownMember& one : view.members) {
         for (const KnownMember& other : view.members) {
             if (stays(one) && stays(other) && std::ranges::count(other.unheard_by, one.id) > 0)
-                found.push_back(one.name + " does not hear " + other.name);
+                found.push_back(one.name + " cannot reach " + other.name);
         }
     }
 }
@@ -47,9 +39,8 @@ void add_broken_links(const Asked& view, std::uint64_t stopping, std::vector<std
 }  // namespace
 
 std::optional<std::string> damage_at(const Asked& own) {
-    if (std::ranges::none_of(own.status.alarms, doctor::is_alarm_of_damaged_state))
-        return std::nullopt;
-    return own.status.name + " has a damaged file, and might not start again";
+    if (!has_alarm(own.status.alarms, AlarmCode::state_file_corrupt)) return std::nullopt;
+    return own.status.name + " has a corrupt state file and might not start again";
 }
 
 std::vector<std::string> obstacles_to_stop(const Asked& view, std::uint64_t stopping,
@@ -63,11 +54,11 @@ std::vector<std::string> obstacles_to_stop(const Asked& view, std::uint64_t stop
     add_broken_links(view, stopping, found);
     if (!view.status.ready) found.push_back(view.status.name + " is not ready");
     if (view.status.ready && view.status.id != stopping &&
-        std::ranges::any_of(view.status.alarms, doctor::is_alarm_of_own_disk))
+        reports_unwritable_disk(view.status.alarms))
         found.push_back(view.status.name + " cannot write to its disk");
     if (auto damage = view.status.id == stopping ? damage_at(view) : std::nullopt)
         found.push_back(*std::move(damage));
-    if (view.has_pending) found.emplace_back("the members are changing");
+    if (view.has_pending) found.emplace_back("a membership change is in progress");
     return found;
 }
 
@@ -77,7 +68,7 @@ std::vector<std::string> obstacles_to_stay_away(const Asked& own, std::uint64_t 
     const auto others = std::ranges::count_if(own.members, [&](const KnownMember& member) {
         return member.voter && member.id != own.status.id;
     });
-    if (2 * others <= voters) found.push_back("there is no majority without " + own.status.name);
+    if (2 * others <= voters) found.push_back("there is no quorum without " + own.status.name);
     return found;
 }
 

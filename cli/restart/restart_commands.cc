@@ -18,9 +18,17 @@ namespace {
 
 constexpr int exit_no = 1;
 
+// The command after "--" is split off before CLI11 parses, so CLI11's usage line would omit it.
+class RestartHelp : public CLI::Formatter {
+public:
+    std::string make_usage(const CLI::App*, std::string) const override {
+        return "Usage: gavel restart [OPTIONS] -- COMMAND [ARGUMENT...]\n";
+    }
+};
+
 bool has_one_endpoint(const Context& context) {
     if (context.endpoints.size() == 1) return true;
-    context.say("this is about one member: give one --endpoint");
+    context.say("this command applies to a single member; specify exactly one --endpoint");
     return false;
 }
 
@@ -53,9 +61,10 @@ int tell_if_it_can_stop(const Context& context) {
         const bool is_settled =
             obstacles.empty() || (!obstacles_to_stay_away(own, 0).empty() && !may_tell);
         if (!is_settled && std::chrono::steady_clock::now() < end) continue;
-        return print_verdict(context, "can_stop",
-                             "yes: the other voters hold what " + own.status.name + " holds",
-                             in_one_line(obstacles));
+        return print_verdict(
+            context, "can_stop",
+            "yes: the other voters have a quorum and are up to date with " + own.status.name,
+            in_one_line(obstacles));
     }
 }
 
@@ -80,26 +89,34 @@ void add_restart_command(CLI::App& app, Action& action) {
         std::optional<std::chrono::milliseconds> ready_within{};
     };
     auto flags = std::make_shared<Flags>();
-    auto* command = app.add_subcommand("restart", "Restart a member when it is its turn");
-    command->footer("The command comes last: gavel restart [OPTIONS] -- COMMAND [ARGUMENTS]");
+    auto* command = app.add_subcommand(
+        "restart", "Restart a member as part of a rolling restart, one member at a time");
+    command->footer(
+        "Waits until the member can be stopped safely, runs COMMAND to restart it, and waits until "
+        "it is ready.\n\nExample:\n  sudo gavel restart -- systemctl restart gaveld");
+    command->formatter(std::make_shared<RestartHelp>());
     add_name(*command, "--check", flags->options.check,
-             "A line for the shell; if it fails, nothing is restarted")
-        ->type_name("LINE");
+             "Shell command to run before the restart; if it fails, the member is not restarted")
+        ->type_name("SHELL-COMMAND");
     add_name(*command, "--verify", flags->options.verify,
-             "A line for the shell, once the member is back; if it fails, the others give up")
-        ->type_name("LINE");
-    add_duration(*command, "--ready-within", flags->ready_within,
-                 "How long the member may take to be back; then exit 124 (5m)",
-                 std::chrono::seconds(1), std::chrono::hours(12));
+             "Shell command to run once the member is ready; if it fails, waiting members cancel "
+             "their restarts")
+        ->type_name("SHELL-COMMAND");
+    add_duration(
+        *command, "--ready-within", flags->ready_within,
+        "Time for the member to become ready, after which the exit code is 124 (default: 5m)",
+        std::chrono::seconds(1), std::chrono::hours(12));
     command->add_flag("--rescue", flags->options.rescues,
-                      "Restart at once if the member does not serve");
+                      "Restart immediately if the member is not ready");
     command->add_flag("--going-back", flags->options.goes_back,
-                      "As --rescue; members that wait for their turn keep their programs");
+                      "Roll back: like --rescue, and waiting members cancel their restarts");
     command->callback([&action, flags] {
         if (flags->ready_within) flags->options.ready_within = *flags->ready_within;
         action = [flags](Context& context) {
             if (context.command.empty()) {
-                context.say("restart: a command is needed after '--'");
+                context.say(
+                    "restart: missing command; usage: gavel restart [OPTIONS] -- COMMAND "
+                    "[ARGUMENT...]");
                 return exit_usage;
             }
             return has_one_endpoint(context) ? restart_in_turn(context, flags->options)
@@ -110,16 +127,19 @@ void add_restart_command(CLI::App& app, Action& action) {
 
 void add_can_stop_command(CLI::App& members, Action& action) {
     members
-        .add_subcommand("can-stop", "Tell whether the others can do without the endpoint's member")
-        ->footer("Exit code: 0 yes, 1 no, 125 when the member does not answer.")
+        .add_subcommand("can-stop",
+                        "Check whether the member at the endpoint can be stopped safely")
+        ->footer(
+            "Exit codes: 0 if it can be stopped, 1 if not, 125 if the member does not respond.")
         ->callback([&action] { action = tell_if_it_can_stop; });
 }
 
 void add_ready_command(CLI::App& app, Action& action) {
     auto only_life = std::make_shared<bool>(false);
-    auto* command = app.add_subcommand("ready", "Tell whether a member serves, for health checks");
-    command->footer("Exit code: 0 yes, 1 no.");
-    command->add_flag("--live", *only_life, "Only whether it lives; that needs no leader");
+    auto* command =
+        app.add_subcommand("ready", "Check whether a member is ready to serve requests");
+    command->footer("Exit codes: 0 if the check passes, 1 if not.");
+    command->add_flag("--live", *only_life, "Check liveness only, which does not require a leader");
     command->callback([&action, only_life] {
         action = [only_life](Context& context) { return probe_member(context, *only_life); };
     });

@@ -9,25 +9,27 @@ namespace gavel::cli {
 namespace {
 
 constexpr const char* advice_on_restart =
-    "Look at journalctl -u gaveld -u gaveld-restart there. gaveld-restart --previous goes back, "
-    "and gaveld-restart --installed tries again.";
+    "On that host, check journalctl -u gaveld -u gaveld-restart. Then roll back with "
+    "gaveld-restart --previous, or retry with gaveld-restart --installed.";
 
 Finding of_turn_holder(const Survey& survey, const KnownMember& member) {
     const Turns& turns = survey.turns;
     if (const auto why = turns.overdue()) {
         return {Finding::Level::warning, "restart-ended", "",
-                *why + ": the others keep their programs", advice_on_restart};
+                *why + "; the other members keep their current version", advice_on_restart};
     }
     if (turns.restart)
-        return {Finding::Level::note, "restarting", member.name, "it restarts", "Wait."};
+        return {Finding::Level::note, "restarting", member.name, "the member is restarting",
+                "Wait."};
     // Only the member itself knows with whom its state was compared.
     const Asked* own = survey.find(member.id);
     const auto obstacles = own != nullptr ? obstacles_to_stop(*own, member.id, turns.token)
                                           : obstacles_to_stop(*survey.best(), member.id, 0);
     return {Finding::Level::note, "restart-waits", member.name,
-            obstacles.empty() ? "it is its turn to restart"
-                              : "its restart waits, because " + in_one_line(obstacles),
-            "It goes on when all other voters are well. If its host has died: gavel session end " +
+            obstacles.empty() ? "the member is next to restart"
+                              : "its restart is waiting because " + in_one_line(obstacles),
+            "The restart continues when all other voters are healthy. If the member's host has "
+            "failed, run: gavel session end " +
                 turns.holder->session};
 }
 
@@ -48,9 +50,10 @@ std::vector<Finding> diagnose_restarts(const Survey& survey) {
         if (turns.holder->member() == member.name) {
             found.push_back(of_turn_holder(survey, member));
         } else if (std::ranges::count(turns.queue, member.name, &Turns::Place::member) > 0) {
-            found.push_back({Finding::Level::note, "restart-waits", member.name,
-                             "its restart waits for " + turns.holder->called(),
-                             std::string("Wait: gavel locks show ") + turn_lock});
+            found.push_back(
+                {Finding::Level::note, "restart-waits", member.name,
+                 "its restart is waiting for " + turns.holder->called(),
+                 std::string("Wait. To see the queue, run: gavel locks show ") + turn_lock});
         }
     }
     return found;

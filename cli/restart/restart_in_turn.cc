@@ -33,7 +33,7 @@ public:
             return code;
         } catch (const Ended& ended) {
             if (ended.code == exit_error && !keeps_turn_ && !has_told_ && !is_replaced_)
-                leave_note({.why = "its restart was broken off"});
+                leave_note({.why = "its restart was aborted"});
             if (!keeps_turn_ && !session_.empty()) {
                 call_despite_signals(end_restart_call(own_.status.name, session_));
                 end_session(session_);
@@ -48,6 +48,8 @@ private:
     static constexpr std::chrono::milliseconds poll_pause{250};
     static constexpr Seconds patience{3};  // An election takes less.
     static constexpr int exit_not_restarted = 1;
+    // Released versions recognise a rollback by this prefix of the stored note, so it cannot
+    // change.
     static constexpr const char* sent_back = "it was sent back to its previous program";
 
     // A signal, or a failure that no waiting mends.
@@ -58,7 +60,7 @@ private:
     int restart_member() {
         const bool is_rescue = (options_.rescues || options_.goes_back) && !comes_to_serve();
         if (!is_rescue) await_answer();
-        if (!passes(options_.check)) return refuse("its check failed");
+        if (!passes(options_.check)) return refuse("the --check command failed");
         const bool has_come_during_check =
             is_rescue && !options_.check.empty() && look() && own_.status.ready;
         const bool is_down = is_rescue && !has_come_during_check;
@@ -81,8 +83,10 @@ private:
     }
 
     // The lock is not to be had through a member that is down. Its last run may still hold it.
+    // With --going-back, the waiting runs are therefore cancelled only after the command, which
+    // must finish within three seconds of the member's return.
     int rescue() {
-        context_.say("the member does not serve, so it needs no turn");
+        context_.say("the member is not ready, so it is restarted without waiting for the others");
         const int code = restart();
         if (code != exit_success || is_alone()) return code;
         // A note that was left since the member was seen to be back is that of a later run.
@@ -130,9 +134,7 @@ private:
             throw Ended{context_.fail(asked.error, asked.distinct_code())};
         if (asked.answered()) own_ = asked;
         has_no_listener_ = asked.has_no_listener;
-        mistake_ = asked.is_misaddressed
-                       ? ": " + asked.error.substr(0, asked.error.find(" (request"))
-                       : "";
+        mistake_ = asked.is_misaddressed ? ": " + asked.cause : "";
         return asked.answered();
     }
 
@@ -145,7 +147,7 @@ private:
 
     void await_answer() {
         for (; !look(); pause())
-            say_once("no member answers at " + client_.present().url() + mistake_);
+            say_once("no member responds at " + client_.present().url() + mistake_);
     }
 
     // Waits for a pause after a failure that may pass, and ends the run after another.
@@ -154,10 +156,10 @@ private:
         if (failure.status >= 400 && failure.status < 500 && failure.status != 429) {
             throw Ended{context_.fail(failure)};
         }
-        say_once(failure.status == 0 && !look() ? "the member does not answer"
+        say_once(failure.status == 0 && !look() ? "the member does not respond"
                  : failure.status == 429 || failure.status == 507
                      ? failure.code
-                     : "the member reaches no majority");
+                     : "the member cannot reach a quorum");
         pause();
     }
 
@@ -184,7 +186,9 @@ private:
         const auto ended = Client(context_.endpoints).call(end);  // No signal interrupts it.
         if (ended || ended.error().status == 404 || session != session_) return;
         context_.say(
-            "its place stays, and holds other restarts up, until: gavel session end " + session,
+            "cannot leave the restart queue; other restarts are blocked until you run: gavel "
+            "session end " +
+                session,
             Tone::bad);
     }
 
@@ -198,7 +202,8 @@ private:
     void yield_to_later_run(const Turns& turns) {
         if (!has_later_run(turns)) return;
         is_replaced_ = true;
-        throw Ended{context_.fail("a later run for this member has replaced this one")};
+        throw Ended{context_.fail(
+            "this restart was superseded by a later gavel restart for the same member")};
     }
 
     bool has_been_restarted(const Turns& turns) {
@@ -275,8 +280,7 @@ private:
         // Its session was ended: by a later run there, by an operator, or by a lapse.
         while (watched_ && !(turns.restart && turns.holder->session == watched_->session)) {
             const auto is_well = has_ended_well(client_, *watched_);
-            if (is_well && !*is_well)
-                return "the restart of " + watched_->called() + " did not end well";
+            if (is_well && !*is_well) return "the restart of " + watched_->called() + " failed";
             is_well ? watched_.reset() : bear(is_well.error());
         }
         if (is_news && turns.restart) watched_ = turns.holder;
@@ -308,10 +312,13 @@ private:
                                      turns.holder->member() == own_.status.name;
             end_earlier_runs(turns, follows_own && turns.restart && is_earlier_restart_over(turns));
             if (follows_own && turns.restart)
-                say_once("an earlier restart of this member is not over");
+                say_once("an earlier restart of this member is still in progress");
             if (!turns.holder || follows_own) continue;
             if (turns.holder->session != session_) {
-                say_once("it is the turn of " + turns.holder->called());
+                say_once("the restart lock is held by " + turns.holder->called());
+                // An interrupted run keeps the lock once its command has started. A waiting run
+                // frees it when that restart is overdue and the member has been healthy for ten
+                // seconds, or has been removed.
                 if (!has_left_its_turn(own_, turns)) holder_troubled_at = Steady::now();
                 if (Steady::now() - holder_troubled_at > 2 * settling)
                     end_session(turns.holder->session);
@@ -323,7 +330,7 @@ private:
             if (!obstacles.empty() || !was_calm) continue;
             if (was_checked) remember_own_note(turns);
             if (was_checked && announce_restart()) return std::nullopt;
-            if (!passes(options_.check)) return "its check failed";
+            if (!passes(options_.check)) return "the --check command failed";
             is_checked = true;
         }
     }
@@ -410,18 +417,19 @@ private:
         };
         if (has_failed && (boot == 0 || is_untouched())) {
             keeps_turn_ = false;
-            return refuse("its command failed");
+            return refuse("the restart command failed");
         }
         if (!comes_back(boot, end)) {
-            const int ended = end_turn("it was not ready, with the state of the others, within " +
+            const int ended = end_turn("the member was not ready with a verified state within " +
                                        format_duration(options_.ready_within) + " of its restart");
             // A service manager may still carry out what the command has handed to it.
             keeps_turn_ = keeps_turn_ || was_cut_short;
             return ended;
         }
-        if (!passes(options_.verify)) return end_turn("it is back, but not as it was restarted");
+        if (!passes(options_.verify))
+            return end_turn("the member restarted, but the --verify command failed");
         keeps_turn_ = false;
-        context_.say(own_.status.name + " is ready, with version " + own_.status.version);
+        context_.say(own_.status.name + " is ready, running version " + own_.status.version);
         return exit_success;
     }
 
@@ -434,7 +442,7 @@ private:
 
     // The others must not go on to a program that this member was to leave.
     int refuse(const std::string& why) {
-        const std::string refusal = "it has not restarted: " + why;
+        const std::string refusal = "the member was not restarted: " + why;
         context_.say(refusal, Tone::bad);
         if (options_.goes_back && !is_alone()) {
             tell_of_going_back(sent_back + (", but " + refusal));
@@ -448,7 +456,8 @@ private:
         const bool is_news = !std::exchange(has_told_, true);
         if (!is_news && why == sent_back) return;
         if (!leave_note({.why = why, .ends_turn = true}) && is_news) {
-            context_.say("the other members cannot be told, so their restarts go on", Tone::bad);
+            context_.say("cannot notify the other members, so their restarts will continue",
+                         Tone::bad);
         }
     }
 

@@ -11,7 +11,7 @@
 #include "cli/client.h"
 #include "doctor/accounts.h"
 
-// What the cluster knows of restarts in turn (docs/install.md, "Restart in turn"). It stands in
+// What the cluster knows of restarts in turn (docs/upgrade.md, "Rolling restart"). It stands in
 // ordinary locks and keys, so members need no rules for it:
 //   the lock gavel/restart        whose turn it is, and who waits
 //   the lock gavel/restart/NAME   that member is restarting

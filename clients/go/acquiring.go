@@ -26,7 +26,7 @@ const oldClusterTime = time.Minute
 const longestOrphanedHold = 30 * time.Second
 
 // errLateness stands for the timeout until the queue is left. Only then is there time to look up the holder.
-var errLateness = errors.New("gavel: the time is up")
+var errLateness = errors.New("gavel: deadline exceeded")
 
 // An acquiring is the way to a lock. Whatever ends it without one takes its place in the queue away.
 type acquiring struct {
@@ -48,7 +48,7 @@ type grant struct {
 
 func (c *Client) acquire(ctx context.Context, names []string, w wish) (lock *Lock, err error) {
 	if len(names) == 0 {
-		return nil, misuse("no lock is named")
+		return nil, misuse("no lock names were given")
 	}
 	a := &acquiring{wish: w, client: c, names: append([]string(nil), names...), end: time.Now().Add(w.timeout)}
 	if a.leaves = w.session != nil; a.leaves {
@@ -158,7 +158,7 @@ func (a *acquiring) inShared(ctx context.Context, s *Session) (*Lock, error) {
 		return nil, err
 	}
 	if s.isOfOneLock {
-		return nil, misuse("session %s is that of one lock, and ends with it", s.id)
+		return nil, misuse("session %s belongs to a single lock: open a shared one with OpenSession", s.id)
 	}
 	claim, err := s.claim(a.names)
 	if err != nil {
@@ -170,7 +170,7 @@ func (a *acquiring) inShared(ctx context.Context, s *Session) (*Lock, error) {
 	}
 	defer s.forget(a.names)
 	if err == nil {
-		return nil, failure(nil, "session-not-found", "session %s has ended", s.id)
+		return nil, failure(nil, "session-not-found", "session %s has expired or was closed", s.id)
 	}
 	a.withdraw(s)
 	return nil, err
@@ -376,7 +376,7 @@ func (a *acquiring) failure() *Error {
 	case a.isHeld():
 		return failure(ErrTimeout, "timed-out", "waiting for %s: %s", names, a.obstacle())
 	}
-	why := either(refusal.Detail, "no member has granted it and confirmed a keep-alive")
+	why := either(refusal.Detail, "no member confirmed both the grant and a keep-alive")
 	return failure(ErrUnavailable, "unconfirmed", "waiting for %s: %s", names, why)
 }
 

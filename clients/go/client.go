@@ -1,4 +1,4 @@
-// Package gavel gives locks, elections and configuration from a Gavel cluster.
+// Package gavel is the client for Gavel: distributed locks, leader election and configuration.
 //
 //	client, err := gavel.New(gavel.Settings{})
 //	…
@@ -16,21 +16,21 @@ import (
 	"unicode/utf8"
 )
 
-// Settings may all be left out.
+// Settings configures a Client. All fields are optional.
 type Settings struct {
-	Endpoints []string // As http://HOST:PORT, HOST or unix:/PATH. The default is GAVEL_ENDPOINTS.
+	Endpoints []string // Each is http://HOST:PORT, HOST or unix:/PATH. The default is GAVEL_ENDPOINTS.
 	TokenFile string   // The default is GAVEL_TOKEN_FILE.
 	CA        string   // The default is GAVEL_CA.
 	Cert      string   // The default is GAVEL_CERT.
 	CertKey   string   // The default is GAVEL_CERT_KEY, else the .key file beside Cert.
 
-	// Clock tells the time since any fixed moment, and has to run while the machine sleeps.
+	// Clock returns the time since a fixed moment. It must advance while the machine is suspended.
 	Clock func() time.Duration
-	// Log gets the warnings. The default is the standard logger.
+	// Log receives the warnings. The default is the standard logger.
 	Log *log.Logger
 }
 
-// A Client is for any number of goroutines, so one for a process is enough.
+// A Client talks to one cluster. It is safe for concurrent use.
 type Client struct {
 	members   *members
 	sequencer *sequencer
@@ -42,7 +42,7 @@ type Client struct {
 	oldClusterUntil atomic.Pointer[time.Duration]
 }
 
-// New checks the settings, and asks no member yet.
+// New validates the settings and returns a Client. It does not contact the cluster.
 func New(settings Settings) (*Client, error) {
 	members, err := newMembers(settings)
 	if err != nil {
@@ -62,18 +62,18 @@ func New(settings Settings) (*Client, error) {
 // Close closes idle connections. Locks stay held.
 func (c *Client) Close() { c.members.idle.close() }
 
-// Work is what is done under a lock. Its context also ends when the lock is lost.
+// Work is a function that runs under a lock. Its context is cancelled when the lock is lost.
 type Work func(ctx context.Context, lock *Lock) error
 
-// WithLock waits for the lock and does the work. The lock is released when the work has returned or
-// panicked, and not when ctx ends.
+// WithLock acquires the lock and runs work. The lock is released when work returns or panics, not when
+// ctx is cancelled.
 //
-// The work's own error comes first. Work that outlived its lock, or that the loss cancelled, gives ErrLost.
+// It returns the error of work, or ErrLost if work outlived the lock or was cancelled by its loss.
 func (c *Client) WithLock(ctx context.Context, name string, work Work, options ...LockOption) error {
 	return c.WithLocks(ctx, []string{name}, work, options...)
 }
 
-// WithLocks is WithLock for several locks, which are granted all at once under one token.
+// WithLocks is WithLock for several locks, which are granted atomically with one fencing token.
 func (c *Client) WithLocks(ctx context.Context, names []string, work Work, options ...LockOption) error {
 	lock, err := c.AcquireAll(ctx, names, options...)
 	if err != nil {
@@ -82,12 +82,12 @@ func (c *Client) WithLocks(ctx context.Context, names []string, work Work, optio
 	return do(ctx, lock, work)
 }
 
-// Acquire waits for the lock, which the caller has to release. The context bounds the wait, never the hold.
+// Acquire waits for the lock. The caller must release it; cancelling ctx only stops the wait.
 func (c *Client) Acquire(ctx context.Context, name string, options ...LockOption) (*Lock, error) {
 	return c.AcquireAll(ctx, []string{name}, options...)
 }
 
-// AcquireAll is Acquire for several locks, which are granted all at once under one token.
+// AcquireAll is Acquire for several locks, which are granted atomically with one fencing token.
 func (c *Client) AcquireAll(ctx context.Context, names []string, options ...LockOption) (*Lock, error) {
 	wish, err := wishOf(options)
 	if err != nil {
@@ -96,7 +96,7 @@ func (c *Client) AcquireAll(ctx context.Context, names []string, options ...Lock
 	return c.acquire(ctx, names, wish)
 }
 
-// Lead is WithLock for an election. The key called name has the value while this one leads.
+// Lead is WithLock for leader election. The key called name holds value for the leader's term.
 func (c *Client) Lead(ctx context.Context, name, value string, work Work, options ...LockOption) error {
 	lock, err := c.AcquireLead(ctx, name, value, options...)
 	if err != nil {
@@ -105,14 +105,14 @@ func (c *Client) Lead(ctx context.Context, name, value string, work Work, option
 	return do(ctx, lock, work)
 }
 
-// AcquireLead is Acquire for an election.
+// AcquireLead is Acquire for leader election.
 func (c *Client) AcquireLead(ctx context.Context, name, value string, options ...LockOption) (*Lock, error) {
 	wish, err := wishOf(options)
 	if err != nil {
 		return nil, err
 	}
 	if wish.session != nil || wish.shared || wish.limit != nil {
-		return nil, misuse("a leader shares neither its lock nor its session")
+		return nil, misuse("an election cannot use a shared lock or an existing session")
 	}
 	lock, err := c.acquire(ctx, []string{name}, wish)
 	if err != nil {
@@ -132,8 +132,8 @@ func (c *Client) AcquireLead(ctx context.Context, name, value string, options ..
 	return lock, nil
 }
 
-// OpenSession gives a session for keys that go with this process, and for hundreds of locks. The caller
-// has to close it. The context bounds the opening, never the session's life.
+// OpenSession opens a session for ephemeral keys, or for many locks to share. The caller must close it;
+// cancelling ctx only stops the request that opens it.
 func (c *Client) OpenSession(ctx context.Context, options ...SessionOption) (*Session, error) {
 	terms := terms{ttl: defaultTTL}
 	for _, option := range options {

@@ -39,7 +39,7 @@ func (c credentials) tls(host string) (*tls.Config, error) {
 		}
 		config.RootCAs = x509.NewCertPool()
 		if !config.RootCAs.AppendCertsFromPEM(text) {
-			return nil, fmt.Errorf("%s holds no certificate", c.ca)
+			return nil, fmt.Errorf("%s contains no certificate", c.ca)
 		}
 	}
 	if c.cert != "" {
@@ -66,7 +66,7 @@ func (c credentials) token() (string, error) {
 	}
 	token := strings.TrimSpace(textOf(saved))
 	if strings.IndexFunc(token, func(r rune) bool { return r < ' ' || r > '~' }) >= 0 {
-		return "", failure(nil, "bad-file", "%s holds more than a token", c.tokenFile)
+		return "", failure(nil, "bad-file", "%s must contain only an access token, on one line", c.tokenFile)
 	}
 	return token, nil
 }

@@ -19,7 +19,7 @@ type endpoint struct {
 func endpointsOf(texts []string, hasTLS bool) ([]endpoint, error) {
 	if texts == nil {
 		if os.Getenv("GAVEL_CLUSTER") != "" {
-			return nil, misuse("GAVEL_CLUSTER is only for the command line: give the endpoints")
+			return nil, misuse("client libraries do not support GAVEL_CLUSTER: pass the endpoints")
 		}
 		own := "127.0.0.1"
 		if !hasTLS && exists(ownSocket) {
@@ -39,13 +39,13 @@ func endpointsOf(texts []string, hasTLS bool) ([]endpoint, error) {
 		endpoints = append(endpoints, parsed)
 	}
 	if endpoints == nil {
-		return nil, misuse("there is no endpoint")
+		return nil, misuse("no endpoints were given")
 	}
 	return endpoints, nil
 }
 
 func parseEndpoint(text string, hasTLS bool) (endpoint, error) {
-	if strings.HasPrefix(text, "unix:/") {
+	if strings.HasPrefix(strings.ToLower(text), "unix:/") {
 		return endpoint{text, "unix", "localhost", "/" + strings.TrimLeft(text[len("unix:"):], "/")}, nil
 	}
 	whole := text
@@ -57,7 +57,7 @@ func parseEndpoint(text string, hasTLS bool) (endpoint, error) {
 	}
 	u, err := url.Parse(whole)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || strings.Trim(u.Path, "/") != "" {
-		return endpoint{}, misuse("%q is no endpoint such as http://HOST:PORT or unix:/PATH", text)
+		return endpoint{}, misuse("invalid endpoint %q: expected http://HOST:PORT or unix:/PATH", text)
 	}
 	host := strings.ToLower(u.Hostname())
 	return endpoint{text, u.Scheme, host, net.JoinHostPort(host, either(u.Port(), "7400"))}, nil

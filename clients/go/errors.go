@@ -5,26 +5,26 @@ import (
 	"fmt"
 )
 
-// These are the kinds of an Error, for errors.Is.
+// Use errors.Is to test an Error for these kinds.
 var (
-	// ErrLost says that another may hold the lock, now or soon.
-	ErrLost = errors.New("gavel: the lock is lost")
-	// ErrTimeout says that the time is up, and a member reported that the lock is held. The message names the holder.
-	ErrTimeout = errors.New("gavel: the lock was not got in time")
-	// ErrUnavailable says that no member could serve in time. A write may have been done.
-	ErrUnavailable = errors.New("gavel: no member could serve")
-	// ErrConflict says that the condition of a write does not hold.
-	ErrConflict = errors.New("gavel: the condition does not hold")
-	// ErrNotFound says that there is no such key.
-	ErrNotFound = errors.New("gavel: there is no such key")
+	// ErrLost means that the lock was lost: another client may hold it now, or soon.
+	ErrLost = errors.New("gavel: lock lost")
+	// ErrTimeout means that the timeout expired while the lock was held. The message names the holder.
+	ErrTimeout = errors.New("gavel: timed out waiting for the lock")
+	// ErrUnavailable means that no member completed the request in time. A write may have been applied.
+	ErrUnavailable = errors.New("gavel: cluster unavailable")
+	// ErrConflict means that the precondition of a write failed.
+	ErrConflict = errors.New("gavel: precondition failed")
+	// ErrNotFound means that the key does not exist.
+	ErrNotFound = errors.New("gavel: key not found")
 )
 
-// An Error is any failure but the end of the caller's context. It is for errors.As.
+// An Error describes any failure except that of the caller's context. Use errors.As to obtain it.
 type Error struct {
-	Code    string // The cluster's, such as "bad-name", or the client's.
+	Code    string // The error code of the cluster or the client, such as "bad-name".
 	Detail  string
-	Status  int    // Of HTTP, or 0 when no member has answered.
-	Problem []byte // The cluster's whole answer, as JSON.
+	Status  int    // The HTTP status, or 0 if no member responded.
+	Problem []byte // The JSON body of the error response.
 
 	kind  error
 	cause error
@@ -32,10 +32,10 @@ type Error struct {
 
 func (e *Error) Error() string { return "gavel: " + e.Code + ": " + e.Detail }
 
-// Is tells whether the error is of that kind.
+// Is reports whether the error is of the given kind.
 func (e *Error) Is(kind error) bool { return kind == e.kind }
 
-// Unwrap gives context.DeadlineExceeded where that ended a wait, and the reason why a file was unfit.
+// Unwrap returns context.DeadlineExceeded if a deadline ended a wait, or the error from reading a file.
 func (e *Error) Unwrap() error { return e.cause }
 
 func failure(kind error, code, format string, values ...any) *Error {

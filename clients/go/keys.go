@@ -11,7 +11,7 @@ import (
 
 const octetStream = "application/octet-stream"
 
-// An Entry is a key with its value, which is byte for byte what was put.
+// An Entry is a key and its stored bytes.
 type Entry struct {
 	Key         string `json:"key"`
 	Value       []byte `json:"value"`
@@ -20,7 +20,7 @@ type Entry struct {
 	Version     int64  `json:"version"`
 }
 
-// A WriteOption is for Put, Delete and Transact. One that does not fit the write is refused.
+// A WriteOption modifies Put, Delete or Transact. An option that does not apply to the call is an error.
 type WriteOption func(*writing)
 
 type writing struct {
@@ -32,23 +32,24 @@ type writing struct {
 	hasNil      bool // Of Guard or Ephemeral, which would then do nothing.
 }
 
-// IfRevision makes Put or Delete give ErrConflict unless the key is at that revision. 0 asks that there is none.
+// IfRevision makes Put or Delete return ErrConflict unless the key is at that revision.
+// 0 means that the key must not exist.
 func IfRevision(revision int64) WriteOption { return func(w *writing) { w.ifRevision = &revision } }
 
-// Guard makes a write give ErrLost unless the lock is held when the cluster does it.
+// Guard makes a write return ErrLost unless the lock is held when the cluster applies it.
 func Guard(lock *Lock) WriteOption {
 	return func(w *writing) { w.guard, w.hasNil = lock, w.hasNil || lock == nil }
 }
 
-// Ephemeral makes the key of a put go when the session ends.
+// Ephemeral ties a key to a session: it is deleted when the session expires or is closed.
 func Ephemeral(s *Session) WriteOption {
 	return func(w *writing) { w.session, w.hasNil = s, w.hasNil || s == nil }
 }
 
-// ContentType is that of a put's value. The default is application/octet-stream.
+// ContentType sets the content type of the value. The default is application/octet-stream.
 func ContentType(name string) WriteOption { return func(w *writing) { w.contentType = name } }
 
-// Recursive makes a delete take all keys below the key, too.
+// Recursive makes a delete also remove all keys below the key.
 func Recursive() WriteOption { return func(w *writing) { w.recursive = true } }
 
 func writingOf(options []WriteOption) (w writing) {
@@ -58,7 +59,7 @@ func writingOf(options []WriteOption) (w writing) {
 	return w
 }
 
-// Get gives ErrNotFound if there is no such key.
+// Get reads a key. It returns ErrNotFound if the key does not exist.
 func (c *Client) Get(ctx context.Context, key string) (Entry, error) { return c.get(ctx, key, "") }
 
 func (c *Client) get(ctx context.Context, key, query string) (Entry, error) {
@@ -69,16 +70,16 @@ func (c *Client) get(ctx context.Context, key, query string) (Entry, error) {
 	revision, badRevision := strconv.ParseInt(strings.Trim(got.header.Get("ETag"), `W/"`), 10, 64)
 	version, badVersion := strconv.ParseInt(got.header.Get("Gavel-Version"), 10, 64)
 	if badRevision != nil || badVersion != nil {
-		return Entry{}, failure(nil, "bad-answer", "%s came without its revision or version", key)
+		return Entry{}, failure(nil, "bad-answer", "the response for %s has no revision or version", key)
 	}
 	return Entry{key, got.body, got.header.Get("Content-Type"), revision, version}, nil
 }
 
-// Put gives the revision. Like each write it is done once, however often it has to be sent.
+// Put stores a value and returns the revision. Like every write, it is applied at most once despite retries.
 func (c *Client) Put(ctx context.Context, key string, value []byte, options ...WriteOption) (int64, error) {
 	w, r := writingOf(options), newRequest("PUT", "/v1/config/"+quote(key))
 	if w.recursive {
-		return 0, misuse("Put does not take Recursive")
+		return 0, misuse("Put does not accept Recursive")
 	}
 	if w.session != nil {
 		r.target += "?session=" + w.session.id
@@ -90,11 +91,11 @@ func (c *Client) Put(ctx context.Context, key string, value []byte, options ...W
 	return done.Revision, err
 }
 
-// Delete tells whether there was something to delete.
+// Delete removes a key and reports whether it existed.
 func (c *Client) Delete(ctx context.Context, key string, options ...WriteOption) (bool, error) {
 	w, r := writingOf(options), newRequest("DELETE", "/v1/config/"+quote(key))
 	if w.session != nil || w.contentType != "" {
-		return false, misuse("Delete takes neither Ephemeral nor ContentType")
+		return false, misuse("Delete does not accept Ephemeral or ContentType")
 	}
 	if w.recursive {
 		r.target += "?recursive=true"
@@ -106,7 +107,7 @@ func (c *Client) Delete(ctx context.Context, key string, options ...WriteOption)
 	return err == nil, err
 }
 
-// Entries iterates over the keys with a prefix, all as of one revision, page by page. An error is its last step.
+// Entries iterates over the keys with a prefix, at a single revision. The iteration stops after an error.
 func (c *Client) Entries(ctx context.Context, prefix string) func(yield func(Entry, error) bool) {
 	return func(yield func(Entry, error) bool) {
 		err := c.pages(ctx, prefix, usualPatience, func(p page) bool {
@@ -145,7 +146,7 @@ func (c *Client) pages(ctx context.Context, prefix string, patience time.Duratio
 
 func (c *Client) write(ctx context.Context, r *request, w writing, into any) error {
 	if w.hasNil {
-		return misuse("Guard needs a lock, and Ephemeral a session")
+		return misuse("Guard and Ephemeral require a non-nil argument")
 	}
 	if w.ifRevision != nil && *w.ifRevision == 0 {
 		r.header.Set("If-None-Match", "*")

@@ -44,7 +44,7 @@ func (s *Session) keepAlive(ctx context.Context) {
 			// A timer does not count the time that the machine sleeps.
 			pause(ctx, shorter(left, time.Second), nil)
 		} else if err := s.renew(ctx, own); partsOf(err).Code == "session-not-found" {
-			s.end("its session has ended, or an operator has asked for the lock")
+			s.end("the session expired or was closed, or an administrator requested the lock")
 		} else if err != nil {
 			pause(ctx, shorter(s.ttl/60, time.Second/2), nil)
 		}
@@ -99,7 +99,7 @@ func (s *Session) compare(ctx context.Context, told renewal) {
 				each.askAgain() // The member at which it waits may be frozen.
 			}
 		} else if isWhole && told.Revision >= each.lock.token && held[name] != each.lock.token {
-			each.lock.lose(name+" was taken away", s.age())
+			each.lock.lose(name+" was revoked", s.age())
 		}
 	}
 	if len(strays) > 0 {
@@ -117,7 +117,7 @@ func (s *Session) watch(ctx context.Context) {
 		s.mutex.Lock()
 		age, changed := s.judge(), s.changed
 		if age >= s.jeopardyAt() && !wasInJeopardy && s.hasLock() && !s.isOver() {
-			go s.client.log.Printf("gavel: session %s is in jeopardy: no keep-alive is confirmed", s.id)
+			go s.client.log.Printf("gavel: session %s may expire: keep-alives are not being confirmed", s.id)
 		}
 		s.mutex.Unlock()
 		wasInJeopardy = age >= s.jeopardyAt()

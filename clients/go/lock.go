@@ -13,7 +13,7 @@ import (
 // ExitLockLost is the exit code of ExitOnLoss.
 const ExitLockLost = 122
 
-// A Lock is held until Release. Any goroutine may use and release it.
+// A Lock is held until Release is called. It is safe for concurrent use.
 type Lock struct {
 	names       []string
 	token       int64
@@ -40,19 +40,19 @@ func newLock(s *Session, names []string, token int64, w wish) *Lock {
 	return l
 }
 
-// Token is the fencing token. What must never happen twice checks it where it happens.
+// Token returns the fencing token. Pass it to the protected resource, which should check it.
 func (l *Lock) Token() int64 { return l.token }
 
-// Names are those that were acquired.
+// Names returns the names of the acquired locks.
 func (l *Lock) Names() []string { return append([]string(nil), l.names...) }
 
-// Session is the one that holds the lock.
+// Session returns the session that holds the lock.
 func (l *Lock) Session() *Session { return l.session }
 
-// Lost is closed at the loss, and not by a release.
+// Lost returns a channel that is closed when the lock is lost. Release does not close it.
 func (l *Lock) Lost() <-chan struct{} { return l.lost }
 
-// Check gives ErrLost unless nobody else can hold the lock. It asks nobody, so call it often.
+// Check returns ErrLost unless the lock is certainly still held. It sends no request, so it is cheap.
 func (l *Lock) Check() error {
 	l.session.mutex.Lock()
 	defer l.session.mutex.Unlock()
@@ -62,7 +62,8 @@ func (l *Lock) Check() error {
 	return nil
 }
 
-// Err gives ErrLost, with the reason, if the lock was lost. Unlike Check it stays nil after a release in time.
+// Err returns ErrLost, with the reason, if the lock was lost. Unlike Check, it returns nil after a
+// successful release.
 func (l *Lock) Err() error {
 	l.session.mutex.Lock()
 	defer l.session.mutex.Unlock()
@@ -72,7 +73,7 @@ func (l *Lock) Err() error {
 	return nil
 }
 
-// Confirm is Check, and also asks the cluster whether the token is live.
+// Confirm is like Check, but also verifies the fencing token with the cluster.
 func (l *Lock) Confirm(ctx context.Context) error {
 	s := l.session
 	for _, name := range l.names {
@@ -90,7 +91,8 @@ func (l *Lock) Confirm(ctx context.Context) error {
 	return l.Check()
 }
 
-// Context gives a context that also ends with the hold. At a loss its context.Cause is ErrLost, from Go 1.20 on.
+// Context returns a context that is cancelled when the lock is released or lost. From Go 1.20,
+// context.Cause returns ErrLost after a loss.
 func (l *Lock) Context(parent context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := withCause(parent)
 	l.session.mutex.Lock()
@@ -109,8 +111,8 @@ func (l *Lock) Context(parent context.Context) (context.Context, context.CancelF
 	}
 }
 
-// Release gives ErrLost if the lock had been lost, and no other error: where no member answers in time,
-// the TTL does the rest. It may be called again.
+// Release releases the lock, and may be called more than once. Its only error is ErrLost, if the lock
+// had been lost. If no member responds in time, the lock expires after its TTL.
 func (l *Lock) Release() error {
 	l.releasing.Do(func() {
 		s := l.session
@@ -137,14 +139,14 @@ func (l *Lock) Release() error {
 		s.mutex.Lock()
 		defer s.mutex.Unlock()
 		if !wasHeld && l.why == "" {
-			l.why = "it was taken away"
+			l.why = "the lock was revoked"
 			close(l.lost)
 		}
 	})
 	return l.Err()
 }
 
-// Guard is the value of the field Gavel-Lock, with which the cluster does a write only while the lock is held.
+// Guard returns the Gavel-Lock header value that makes a write conditional on this lock.
 func (l *Lock) Guard() string {
 	return fmt.Sprintf("%s;token=%d;session=%s", quote(l.names[0]), l.token, l.session.id)
 }
@@ -152,7 +154,7 @@ func (l *Lock) Guard() string {
 func (l *Lock) hearOfLoss(name string) {
 	l.session.mutex.Lock()
 	defer l.session.mutex.Unlock()
-	l.lose(name+" was taken away", l.session.age())
+	l.lose(name+" was revoked", l.session.age())
 }
 
 // The methods from here on need the session's mutex.
@@ -162,7 +164,7 @@ func (l *Lock) judge() {
 		return
 	}
 	if age := l.session.judge(); time.Until(l.endsAt) <= 0 {
-		l.lose("it was held for longer than HoldAtMost", age)
+		l.lose("the lock was held for longer than HoldAtMost", age)
 		l.session.stopKeeping() // It lapses, though a program that hangs never releases it.
 	}
 }
@@ -197,5 +199,5 @@ func (l *Lock) endContexts(cause error) {
 }
 
 func (l *Lock) loss() error {
-	return failure(ErrLost, "lock-lost", "%s: %s", strings.Join(l.names, ", "), either(l.why, "it was released"))
+	return failure(ErrLost, "lock-lost", "%s: %s", strings.Join(l.names, ", "), either(l.why, "the lock was released"))
 }

@@ -32,7 +32,7 @@ func newMembers(settings Settings) (*members, error) {
 	}
 	for _, each := range endpoints {
 		if files.tokenFile != "" && !each.isPrivate() {
-			return nil, misuse("a token goes only over TLS, or to this machine")
+			return nil, misuse("an access token requires an https://, unix: or loopback endpoint")
 		}
 	}
 	return &members{endpoints: endpoints, files: files}, nil

@@ -2,10 +2,10 @@ package gavel
 
 import "time"
 
-// A LockOption says how a lock is to be got and held.
+// A LockOption configures how a lock is acquired and held.
 type LockOption interface{ apply(*wish) }
 
-// A SessionOption is for OpenSession, or for the session that a lock has to itself.
+// A SessionOption configures OpenSession, or the session that is opened for a single lock.
 type SessionOption func(*terms)
 
 type terms struct{ ttl, lockDelay time.Duration }
@@ -31,31 +31,31 @@ func (o SessionOption) apply(w *wish) {
 	w.hasTerms = true
 }
 
-// TTL is how long a dead holder keeps others out. The default is 15 s.
+// TTL sets how long a lock outlives the last keep-alive. The default is 15 s.
 func TTL(d time.Duration) SessionOption { return func(t *terms) { t.ttl = d } }
 
-// LockDelay is how long nobody gets the lock after its holder has lapsed.
+// LockDelay sets how long a lock stays unavailable after its holder's session expires.
 func LockDelay(d time.Duration) SessionOption { return func(t *terms) { t.lockDelay = d } }
 
-// Timeout bounds the wait, and not the hold. A timeout of 0 does not queue.
+// Timeout limits the wait for the lock. A timeout of 0 tries once without queueing.
 func Timeout(d time.Duration) LockOption { return lockOption(func(w *wish) { w.timeout = d }) }
 
-// Shared lets others hold the lock who also ask for it shared.
+// Shared acquires the lock in shared mode.
 func Shared() LockOption { return lockOption(func(w *wish) { w.shared = true }) }
 
-// Limit lets at most n share the lock.
+// Limit makes the lock a semaphore with at most n holders.
 func Limit(n int) LockOption { return lockOption(func(w *wish) { w.limit = &n }) }
 
-// Metadata is shown to whoever looks at the lock.
+// Metadata attaches data that any client can see when it inspects the lock.
 func Metadata(m map[string]any) LockOption { return lockOption(func(w *wish) { w.metadata = m }) }
 
-// HoldAtMost bounds a program that hangs: the lock then counts as lost, and lapses.
+// HoldAtMost limits the hold time, after which the lock is treated as lost and expires.
 func HoldAtMost(d time.Duration) LockOption { return lockOption(func(w *wish) { w.holdAtMost = d }) }
 
-// ExitOnLoss ends the process with ExitLockLost unless a lost lock is released in time.
+// ExitOnLoss exits the process with ExitLockLost unless a lost lock is released in time.
 func ExitOnLoss() LockOption { return lockOption(func(w *wish) { w.exitsOnLoss = true }) }
 
-// InSession holds the lock in that session, in place of one of its own. A session refuses a name twice.
+// InSession uses an existing session instead of a new one. A session cannot acquire the same name twice.
 func InSession(s *Session) LockOption { return lockOption(func(w *wish) { w.session = s }) }
 
 func wishOf(options []LockOption) (wish, error) {
@@ -64,10 +64,10 @@ func wishOf(options []LockOption) (wish, error) {
 		option.apply(&w)
 	}
 	if w.session != nil && (w.hasTerms || w.holdAtMost < forever) {
-		return w, misuse("TTL, LockDelay and HoldAtMost need a session of the lock alone")
+		return w, misuse("TTL, LockDelay and HoldAtMost cannot be used with an existing session")
 	}
 	if w.holdAtMost <= 0 {
-		return w, misuse("HoldAtMost leaves no time")
+		return w, misuse("HoldAtMost must be positive")
 	}
 	return w, nil
 }

@@ -54,7 +54,7 @@ func quote(name string) string { return unescaping.Replace(url.QueryEscape(name)
 func checkNames(names ...any) error {
 	for _, each := range names {
 		if name, _ := each.(string); !utf8.ValidString(name) {
-			return failure(nil, "bad-name", "%q is not UTF-8", name)
+			return failure(nil, "bad-name", "%q is not valid UTF-8", name)
 		}
 	}
 	return nil
@@ -86,7 +86,7 @@ func (a *answer) refusal(from endpoint) error {
 	code := fmt.Sprintf("http-%d", a.status)
 	// Another server's 404 must not pass for a missing key, nor its 200 for a keep-alive.
 	if a.header.Get("Gavel-Revision") == "" {
-		return failure(ErrUnavailable, code, "%s answers, but not as a member of Gavel", from.text)
+		return failure(ErrUnavailable, code, "%s responded, but is not a Gavel member", from.text)
 	}
 	if a.status < 300 {
 		return nil

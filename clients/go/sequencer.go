@@ -94,7 +94,7 @@ func (s *sequencer) send(ctx context.Context, id *clientID, r *request, end time
 		}
 		if isUnknown {
 			rejection.Code = "outcome-unknown"
-			rejection.Detail = "the cluster cannot tell whether it executed the write"
+			rejection.Detail = "the write may have been applied, but the cluster no longer has its result"
 			return nil, &rejection
 		}
 		r.rejections = r.timesSent

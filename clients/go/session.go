@@ -14,7 +14,7 @@ const (
 	tidyPatience = 2 * time.Second
 )
 
-// A Session is a client's life in the cluster. It is kept alive until Close.
+// A Session owns locks and ephemeral keys. The client sends keep-alives for it until Close.
 type Session struct {
 	client      *Client
 	id          string
@@ -104,7 +104,7 @@ func (c *Client) openByAcquire(ctx context.Context, r *request, t terms, patienc
 // the session of the first attempt.
 func (c *Client) newSession(t terms, isOfOneLock bool) *Session {
 	if t.ttl < 5*time.Second && !c.hasWarnedOfTTL.Swap(true) {
-		c.log.Printf("gavel: a TTL of %v may not outlast the election of a leader", t.ttl)
+		c.log.Printf("gavel: a TTL of %v may expire during a leader election", t.ttl)
 	}
 	return &Session{client: c, ttl: t.ttl, isOfOneLock: isOfOneLock, over: make(chan struct{}), confirmed: c.now(),
 		changed: make(chan struct{}), claims: map[string]*claim{}, released: map[string]int64{}}
@@ -125,21 +125,21 @@ func (s *Session) begin(id string, roundTrip time.Duration) {
 	s.start(func() { s.watch(watching) })
 }
 
-// ID is the cluster's name for the session.
+// ID returns the session's ID.
 func (s *Session) ID() string { return s.id }
 
-// Done is closed when the cluster has said that the session is over, and by Close.
+// Done returns a channel that is closed by Close, or when the cluster reports that the session is gone.
 func (s *Session) Done() <-chan struct{} { return s.over }
 
-// Close ends the session, with its locks and keys. It gives ErrLost if somebody else had ended it, and no
-// other error: where no member answers in time, the TTL does the rest.
+// Close releases the session's locks and deletes its ephemeral keys. Its only error is ErrLost, if the
+// session was already gone. If no member responds in time, the session expires after its TTL.
 func (s *Session) Close() error {
 	s.closing.Do(func() {
-		s.end("its session was closed")
+		s.end("the session was closed")
 		s.stopKeeping()
 		s.stopWatching()
 		if s.tidy(context.Background(), "/v1/sessions/"+s.id) == wasGone {
-			s.closeError = failure(ErrLost, "session-not-found", "session %s had ended", s.id)
+			s.closeError = failure(ErrLost, "session-not-found", "session %s had already expired or been closed", s.id)
 		}
 		s.running.Wait()
 	})
@@ -199,7 +199,7 @@ func (s *Session) claim(names []string) (*claim, error) {
 	c := &claim{interrupt: make(chan struct{}, 1), doomed: map[string]int64{}}
 	for _, name := range names {
 		if s.claims[name] != nil {
-			return nil, failure(nil, "already-held", "session %s has %s, or waits for it", s.id, name)
+			return nil, failure(nil, "already-held", "session %s already holds or is waiting for %s", s.id, name)
 		}
 		c.doomed[name] = s.released[name]
 	}
@@ -268,7 +268,7 @@ func (s *Session) tidy(ctx context.Context, target string) tidied {
 	case isGone || err == nil:
 		return isDone
 	case ctx.Err() == nil:
-		s.client.log.Printf("gavel: DELETE %s failed, so a keep-alive or the TTL has to do it: %v", target, err)
+		s.client.log.Printf("gavel: DELETE %s failed; a later keep-alive or session expiry will clean up: %v", target, err)
 	}
 	return isUnknown
 }

@@ -6,31 +6,31 @@ import (
 	"fmt"
 )
 
-// A Transaction does Then if all of If holds, and else Else, at one revision.
+// A Transaction runs Then if all conditions in If hold, and Else otherwise, at a single revision.
 type Transaction struct {
 	If         []Condition
 	Then, Else []Operation
 }
 
-// An Outcome tells what a transaction did.
+// An Outcome is the result of a transaction.
 type Outcome struct {
-	Succeeded bool // Then was done, and not Else.
+	Succeeded bool // True if Then ran, false if Else ran.
 	Revision  int64
-	Got       map[string]Entry // What OpGet found. A key that was not there is not in it.
+	Got       map[string]Entry // The results of OpGet. Keys that do not exist are omitted.
 }
 
-// A Condition is for Transaction.If.
+// A Condition is an element of Transaction.If.
 type Condition struct{ fields object }
 
-// Exists holds if there is such a key. RevisionIs with 0 asks for the opposite.
+// Exists holds if the key exists. For the opposite, use RevisionIs with 0.
 func Exists(key string) Condition { return Condition{object{"key": key, "exists": true}} }
 
-// RevisionIs holds if the key was last written at that revision. 0 asks that there is no such key.
+// RevisionIs holds if the key was last written at that revision. 0 means that it must not exist.
 func RevisionIs(key string, revision int64) Condition {
 	return Condition{object{"key": key, "revision": revision}}
 }
 
-// VersionIs holds if the key has that version. 0 asks that there is no such key.
+// VersionIs holds if the key has that version. 0 means that it must not exist.
 func VersionIs(key string, version int64) Condition {
 	return Condition{object{"key": key, "version": version}}
 }
@@ -38,12 +38,12 @@ func VersionIs(key string, version int64) Condition {
 // ValueIs holds if the key has that value.
 func ValueIs(key string, value []byte) Condition { return Condition{withValue(key, value, "")} }
 
-// HeldWith holds if the lock is held with that token.
+// HeldWith holds if the lock is held with that fencing token.
 func HeldWith(name string, token int64) Condition {
 	return Condition{object{"lock": name, "token": token}}
 }
 
-// An Operation is for Transaction.Then and Transaction.Else.
+// An Operation is an element of Transaction.Then or Transaction.Else.
 type Operation struct {
 	kind    string
 	fields  object
@@ -53,7 +53,7 @@ type Operation struct {
 // OpGet reads a key into Outcome.Got. It sees what the operations before it did.
 func OpGet(key string) Operation { return Operation{kind: "get", fields: object{"key": key}} }
 
-// OpPut takes the options ContentType and Ephemeral.
+// OpPut stores a value. It accepts the options ContentType and Ephemeral.
 func OpPut(key string, value []byte, options ...WriteOption) Operation {
 	w := writingOf(options)
 	fields := withValue(key, value, w.contentType)
@@ -63,7 +63,7 @@ func OpPut(key string, value []byte, options ...WriteOption) Operation {
 	return Operation{"put", fields, w != writing{contentType: w.contentType, session: w.session}}
 }
 
-// OpDelete takes the option Recursive.
+// OpDelete removes a key. It accepts the option Recursive.
 func OpDelete(key string, options ...WriteOption) Operation {
 	w := writingOf(options)
 	return Operation{"delete", object{"key": key, "recursive": w.recursive}, w != writing{recursive: w.recursive}}
@@ -74,11 +74,11 @@ func withValue(key string, value []byte, contentType string) object {
 		"content_type": either(contentType, octetStream)}
 }
 
-// Transact takes the option Guard. Conditions that do not hold are no error.
+// Transact runs a transaction. It accepts the option Guard. A failed condition is not an error.
 func (c *Client) Transact(ctx context.Context, t Transaction, options ...WriteOption) (Outcome, error) {
 	w := writingOf(options)
 	if w != (writing{guard: w.guard}) {
-		return Outcome{}, misuse("Transact takes no option but Guard")
+		return Outcome{}, misuse("Transact accepts only the Guard option")
 	}
 	r, err := t.request()
 	if err != nil {
@@ -127,7 +127,7 @@ func (t Transaction) request() (*request, error) {
 		operations := []object{}
 		for _, each := range branch {
 			if each.isUnfit {
-				return nil, misuse("the %s of %s has an option that it does not take", each.kind, each.fields["key"])
+				return nil, misuse("unsupported option for the %s operation on %s", each.kind, each.fields["key"])
 			}
 			if err := checkNames(each.fields["key"]); err != nil {
 				return nil, err

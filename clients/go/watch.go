@@ -9,27 +9,28 @@ import (
 
 // An Update has all changes of one revision, or a page of a snapshot.
 type Update struct {
-	// Reset is set on the first page of a snapshot: forget all keys, then take the changes. It is
+	// Reset is set on the first page of a snapshot: discard cached keys, then apply the changes. It is
 	// "start", "compacted" or "other-cluster".
 	Reset    string
 	Revision int64
 	Changes  []Change
-	// Position is where a later watch can go on. It is empty while more of a snapshot follows.
+	// Position can be passed to Watch to resume. It is empty until the last page of a snapshot.
 	Position string
 }
 
-// A Change has no Entry if the key was deleted.
+// A Change describes one key. Its Entry is nil if the key was deleted.
 type Change struct {
 	Key   string
 	Entry *Entry
 }
 
-// Watch iterates over a snapshot of the keys with a prefix, and then over each change once, through any
-// outage. With since, a Position, it goes on from there. An error, also that of ctx, is its last step.
+// Watch iterates over a snapshot of the keys with a prefix, and then over each change exactly once,
+// reconnecting as needed. To resume an earlier watch, pass its Position as since. The iteration stops
+// after an error, including the cancellation of ctx.
 //
 //	for update, err := range client.Watch(ctx, "app/", "") { … }
 //
-// Go before 1.23 calls it with a function, which returns false to stop.
+// Before Go 1.23, call the result with a function, which returns false to stop.
 func (c *Client) Watch(ctx context.Context, prefix, since string) func(yield func(Update, error) bool) {
 	return func(yield func(Update, error) bool) {
 		w := &watching{client: c, prefix: prefix, position: since, reason: "start", yield: yield}

@@ -1,12 +1,12 @@
-// Locks, elections and configuration from a Gavel cluster. All times are milliseconds.
+// Client for Gavel: distributed locks, leader election and configuration. All times are in milliseconds.
 
-/** In Node, what is not given comes from the environment. */
+/** In Node.js, omitted options default to the environment variables named below. */
 export interface ClientOptions {
-    /** GAVEL_ENDPOINTS. In a page the default is its own origin. */
+    /** GAVEL_ENDPOINTS. In a browser, the default is the origin of the page. */
     endpoints?: string | readonly string[];
-    /** It goes only over TLS, or to this machine. */
+    /** The access token. It requires an https://, unix: or loopback endpoint. */
     token?: string;
-    /** GAVEL_TOKEN_FILE. Node only, as are the next three. The files may be renewed while the program runs. */
+    /** GAVEL_TOKEN_FILE. This and the next three are for Node.js only. The files may be replaced at run time. */
     tokenFile?: string;
     /** GAVEL_CA */
     ca?: string;
@@ -14,51 +14,51 @@ export interface ClientOptions {
     cert?: string;
     /** GAVEL_CERT_KEY */
     certKey?: string;
-    /** For tests. It stands in for the clock that runs while the machine sleeps. */
+    /** For tests: replaces the clock that advances while the machine is suspended. */
     clock?: () => number;
-    /** The default writes to console.warn. */
+    /** Receives warnings. The default is console.warn. */
     warn?: (message: string) => void;
 }
 
 export interface Cancellable {
-    /** When it aborts, the call rejects with its reason. It bounds the wait for a lock, never the hold. */
+    /** Cancels the call, which rejects with the signal's reason. It does not release a lock that is already held. */
     signal?: AbortSignal;
 }
 
 export interface SessionOptions extends Cancellable {
-    /** How long a dead holder keeps others out: 15 s, or 3 min in a page that can start no worker. */
+    /** How long a lock outlives the last keep-alive. The default is 15 s, or 3 min in a browser without workers. */
     ttl?: number;
-    /** After a lapse nobody gets the lock for so long. */
+    /** How long a lock stays unavailable after the session expires. */
     lockDelay?: number;
 }
 
 export interface LeadOptions extends SessionOptions {
-    /** Of the wait, not of the hold. 0 does not queue. */
+    /** Maximum time to wait for the lock. 0 tries once without queueing. */
     timeout?: number;
     metadata?: Record<string, unknown>;
-    /** The lock then counts as lost, and lapses. */
+    /** Maximum hold time, after which the lock is treated as lost and expires. */
     holdAtMost?: number;
-    /** "exit" ends Node unless the lock is released in time: with code 122, or by SIGKILL if its loop is blocked. */
+    /** "exit" exits Node.js unless a lost lock is released in time: with code 122, or SIGKILL if it is blocked. */
     onLost?: 'exit' | ((loss: LockLost) => void);
 }
 
 export interface LockOptions extends LeadOptions {
     shared?: boolean;
-    /** At most so many share it. */
+    /** Maximum number of holders, which makes the lock a semaphore. */
     limit?: number;
-    /** In place of a session of the lock's own. */
+    /** An existing session to use instead of a new one. */
     session?: Session;
 }
 
 export interface WriteOptions extends Cancellable {
-    /** The write is done only while this is held. */
+    /** The write is applied only while this lock is held. */
     guard?: Lock;
 }
 
 export interface PutOptions extends WriteOptions {
-    /** The write rejects with Conflict unless the key is at this revision. 0 asks that there is no key. */
+    /** The write rejects with Conflict unless the key is at this revision. 0 means that it must not exist. */
     ifRevision?: number;
-    /** The key goes when this ends. */
+    /** The key is deleted when this session expires or is closed. */
     session?: Session;
     contentType?: string;
 }
@@ -69,14 +69,14 @@ export interface DeleteOptions extends WriteOptions {
 }
 
 export interface WatchOptions extends Cancellable {
-    /** The `position` of a revision. */
+    /** Resumes an earlier watch after the revision with this `position`. */
     since?: string;
 }
 
 export interface Session {
     readonly id: string;
     readonly ttl: number;
-    /** Ends it, with its locks and keys, and never rejects. False: somebody else had ended it. */
+    /** Releases its locks and deletes its ephemeral keys. Resolves to false if it was already gone; never rejects. */
     close(): Promise<boolean>;
 }
 
@@ -85,23 +85,23 @@ export interface Lock {
     /** The fencing token. */
     readonly token: number;
     readonly session: Session;
-    /** It aborts at the loss. Its reason is a LockLost. */
+    /** Aborted with a LockLost when the lock is lost. */
     readonly signal: AbortSignal;
     /**
-     * Throws LockLost unless nobody else can hold the lock. It asks nobody, so call it often.
-     * A page that is not cross-origin isolated hears from its worker only between tasks. After it has
-     * blocked its thread for seconds it should call confirm() first.
+     * Throws LockLost unless the lock is certainly still held. It sends no request, so it is cheap.
+     * A page that is not cross-origin isolated receives its worker's updates only between tasks.
+     * If it has blocked its thread for seconds, it should call confirm() first.
      */
     check(): void;
-    /** The same, and asks the cluster whether the token is live. */
+    /** Like check(), but also verifies the fencing token with the cluster. */
     confirm(): Promise<void>;
-    /** Never rejects. False: the lock had been lost. */
+    /** Releases the lock. Resolves to false if it had been lost, and never rejects. */
     release(): Promise<boolean>;
 }
 
 export interface Entry {
     readonly key: string;
-    /** As it was put. */
+    /** The stored bytes, unchanged. */
     readonly value: Uint8Array;
     readonly contentType: string;
     readonly revision: number;
@@ -112,11 +112,11 @@ export interface Entry {
 
 export interface Change {
     key: string;
-    /** Null: it was deleted. */
+    /** Null if the key was deleted. */
     entry: Entry | null;
 }
 
-/** Forget all keys: a snapshot follows. */
+/** Discard cached keys: a snapshot follows. */
 export interface Reset {
     type: 'reset';
     /** `start`, `compacted` or `other-cluster`. */
@@ -128,7 +128,7 @@ export interface Revision {
     type: 'revision';
     number: number;
     changes: Change[];
-    /** A later watch can go on from here. Undefined: more of the snapshot follows. */
+    /** Pass this as `since` to resume the watch. It is undefined until the last page of a snapshot. */
     position: string | undefined;
 }
 
@@ -142,7 +142,7 @@ export type Operation =
     | {get: {key: string}};
 
 export interface Outcome {
-    /** `then` was done, and not `otherwise`. */
+    /** True if `then` ran, false if `otherwise` ran. */
     succeeded: boolean;
     revision: number;
     got: Map<string, Entry | null>;
@@ -150,57 +150,57 @@ export interface Outcome {
 
 export type Block<T> = (lock: Lock) => T | PromiseLike<T>;
 
-/** One for a process or a page is enough. Each write is done once, however often it has to be sent. */
+/** A client for one cluster. One per process or page is enough. A retried write is applied at most once. */
 export class Gavel {
     constructor(options?: ClientOptions);
 
     /**
-     * Waits for the lock, or for several at once, runs the block and releases.
-     * Rejects with the block's own error, else with LockLost if the block has outlived its lock.
+     * Acquires one lock, or several atomically, runs the block and releases them.
+     * Rejects with the block's error if it throws, or with LockLost if the lock was lost while it ran.
      */
     lock<T>(names: string | readonly string[], block: Block<T>): Promise<T>;
     lock<T>(names: string | readonly string[], options: LockOptions, block: Block<T>): Promise<T>;
-    /** For code without a block, which calls release(). */
+    /** Acquires a lock without a block. The caller must call release(). */
     acquire(names: string | readonly string[], options?: LockOptions): Promise<Lock>;
-    /** Waits, as lock() does, until this one leads. The key `name` has the value while it does. */
+    /** Waits to be elected leader and runs the block. The key `name` holds `value` for the leader's term. */
     lead<T>(name: string, value: unknown, block: Block<T>): Promise<T>;
     lead<T>(name: string, value: unknown, options: LeadOptions, block: Block<T>): Promise<T>;
-    /** For keys that go with this process, and for hundreds of locks. */
+    /** Opens a session for ephemeral keys, or for many locks to share. */
     session(options?: SessionOptions): Promise<Session>;
 
     get(key: string, options?: Cancellable): Promise<Entry | null>;
-    /** Gives the revision. Bytes and text are stored as they are, anything else as JSON. */
+    /** Stores a value and resolves to the revision. Values other than bytes and strings are encoded as JSON. */
     put(key: string, value: unknown, options?: PutOptions): Promise<number>;
-    /** False: there was nothing. */
+    /** Deletes a key. Resolves to false if it did not exist. */
     delete(key: string, options?: DeleteOptions): Promise<boolean>;
-    /** All as of one revision, read page by page. */
+    /** Yields all keys with the prefix, at a single revision. They are fetched in pages. */
     entries(prefix?: string, options?: Cancellable): AsyncGenerator<Entry, void, void>;
-    /** The parts are those of the HTTP API, with values as put() takes them. */
+    /** Runs a transaction. Conditions and operations are as in the HTTP API, and values as in put(). */
     transact(conditions: readonly Condition[], then: readonly Operation[], otherwise?: readonly Operation[],
              options?: WriteOptions): Promise<Outcome>;
-    /** A reset and a snapshot, then each change once, through any outage. */
+    /** Yields a reset and a snapshot, then each change exactly once, reconnecting as needed. */
     watch(prefix?: string, options?: WatchOptions): AsyncGenerator<Reset | Revision, void, void>;
 
-    /** Closes idle connections. Locks stay held. A process exits without it. */
+    /** Closes idle connections, but releases no locks. A process can exit without calling it. */
     close(): void;
 }
 
 export class GavelError extends Error {
     constructor(code: string, detail: string, status?: number, problem?: Record<string, any>);
-    /** The cluster's, such as `bad-name`. */
+    /** The error code, such as `bad-name`. */
     code: string;
     detail: string;
-    /** 0: no member has answered. */
+    /** The HTTP status, or 0 if no member responded. */
     status: number;
-    /** The cluster's whole answer. */
+    /** The body of the error response. */
     problem: Record<string, any>;
 }
 
-/** No member could serve in time. A write may have been done. */
+/** No member completed the request in time. A write may have been applied. */
 export class Unavailable extends GavelError { name: 'Unavailable'; }
-/** The condition of a write does not hold. */
+/** The precondition of a write failed. */
 export class Conflict extends GavelError { name: 'Conflict'; }
 /** The timeout expired, and a member reported that the lock is held. The message names the holder. */
 export class LockTimeout extends GavelError { name: 'LockTimeout'; }
-/** Another may hold the lock, now or soon. */
+/** The lock was lost: another client may hold it now, or soon. */
 export class LockLost extends GavelError { name: 'LockLost'; }

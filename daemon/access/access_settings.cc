@@ -19,7 +19,7 @@ Setting access_switch(const std::string& name, const std::string& help, Field fi
         .name = name,
         .help = help,
         .set = [field](Options& options, const std::string& text) -> std::optional<std::string> {
-            if (text != "true" && text != "false") return "true or false";
+            if (text != "true" && text != "false") return "expected true or false";
             field(options) = text == "true";
             return std::nullopt;
         },
@@ -34,9 +34,10 @@ Setting access_file(std::string name, std::string help, std::string AccessSettin
             .type = "FILE",
             .help = std::move(help),
             .set = [path](Options& options, const std::string& text) -> std::optional<std::string> {
-                if (tls::without_secrets(text) != text) return "a file, not the token";
+                if (tls::without_secrets(text) != text)
+                    return "expected the path of a file, not the token itself";
                 if (text.empty() || text.find('\0') != std::string::npos || !valid_utf8(text))
-                    return "a path in UTF-8";
+                    return "expected a path in UTF-8";
                 options.access.*path = text;
                 return std::nullopt;
             },
@@ -47,7 +48,7 @@ std::optional<std::string> set_proxies(Options& options, const std::string& text
     options.http.access.proxies = entries_of(text);
     if (std::ranges::all_of(options.http.access.proxies, api::is_address_range))
         return std::nullopt;
-    return "IP addresses or ranges such as 10.0.0.0/24, with commas between";
+    return "expected comma-separated IP addresses or ranges, such as 10.0.0.0/24";
 }
 
 }  // namespace
@@ -55,22 +56,33 @@ std::optional<std::string> set_proxies(Options& options, const std::string& text
 std::vector<Setting> access_settings() {
     return {
         access_switch(
-            "require-access", "serve only with access control; a new cluster begins with it",
+            "require-access",
+            "Serve clients only while access control is enabled and anonymous access is "
+            "restricted. A new cluster starts with access control enabled.",
             [](auto& o) -> auto& { return o.access.is_required; }),
-        access_file("first-token-file", "the token of such a cluster's first operator, admin",
+        access_file("first-token-file",
+                    "File with the access token for admin, the first administrator of a new "
+                    "cluster. Requires --require-access.",
                     &AccessSettings::first_token_file),
-        access_file("join-token-file", "the invitation for --join",
+        access_file("join-token-file",
+                    "File with the join token for --join, as created by gavel member invite.",
                     &AccessSettings::join_token_file),
-        access_file("audit-file", "where the audit goes (default: into the log)",
+        access_file("audit-file",
+                    "File to which audit records are appended. SIGHUP reopens it. Default: the "
+                    "member's log output.",
                     &AccessSettings::audit_file),
         access_switch(
-            "audit-writes", "audit every write, not only refusals and operators' acts",
+            "audit-writes",
+            "Audit every write, in addition to denied requests and administrative actions.",
             [](auto& o) -> auto& { return o.http.access.audits_writes; }),
         access_switch(
-            "audit-required", "refuse what would be audited while the audit cannot be written",
+            "audit-required",
+            "Reject requests that must be audited while the audit log cannot be written.",
             [](auto& o) -> auto& { return o.access.audit_is_required; }),
-        {"trusted-proxies", "ADDRESS,…", "whose X-Forwarded-For the audit believes", set_proxies,
-         [](const Options& o) { return joined(o.http.access.proxies); }},
+        {"trusted-proxies", "ADDRESS,…",
+         "IP addresses or ranges, such as 10.0.0.0/24, of proxies whose X-Forwarded-For header is "
+         "trusted in audit records. Default: none.",
+         set_proxies, [](const Options& o) { return joined(o.http.access.proxies); }},
     };
 }
 

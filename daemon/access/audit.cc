@@ -16,6 +16,7 @@
 namespace gavel::daemon {
 namespace {
 
+// Denials may use only half of the queue, so that they cannot crowd out other records.
 constexpr std::size_t audit_queue_bytes = 8 << 20;
 constexpr std::size_t audit_text_bytes_max = 1'024;
 constexpr std::chrono::minutes loss_remembered{10};
@@ -150,8 +151,7 @@ void Audit::write_the_rest(std::string lines, int error) {
         error = write_out(lines, false);
     }
     if (!lines.empty())
-        log::warning("the audit loses its last lines",
-                     {{"lines", std::ranges::count(lines, '\n')}});
+        log::write(log::audit_records_lost, {{"lines", std::ranges::count(lines, '\n')}});
 }
 
 int Audit::write_out(std::string& lines, bool opens_anew) {
@@ -181,18 +181,19 @@ bool Audit::is_broken_now() const {
     return (error_ != 0 && error_ != EAGAIN) || in_hand_ + waiting_.size() >= audit_queue_bytes;
 }
 
-std::vector<std::string> Audit::alarms() const {
+std::vector<Alarm> Audit::alarms() const {
     const std::lock_guard lock(mutex_);
-    std::vector<std::string> alarms;
+    std::vector<Alarm> alarms;
     if (is_broken_now()) {
         const bool has_error = error_ != 0 && error_ != EAGAIN;
+        const std::string reason =
+            has_error ? std::generic_category().message(error_) : "the output is blocked";
         alarms.push_back(
-            "the audit cannot be written to " + (path_.empty() ? "the log" : path_) + ": " +
-            (has_error ? std::generic_category().message(error_) : "it takes no more lines"));
+            make_alarm(AlarmCode::audit_unwritable,
+                       {{"destination", path_.empty() ? "the log" : path_}, {"reason", reason}}));
     }
     if (lost_ != 0 && Clock::now() - lost_at_ < loss_remembered) {
-        alarms.push_back("the audit has lost " + std::to_string(lost_) +
-                         " lines since this member started");
+        alarms.push_back(make_alarm(AlarmCode::audit_records_lost, {{"count", lost_}}));
     }
     return alarms;
 }

@@ -10,6 +10,7 @@
 #include <thread>
 #include <vector>
 
+#include "alarms/alarm.h"
 #include "api/access/access_options.h"
 #include "base/address.h"
 #include "base/result.h"
@@ -38,7 +39,7 @@ public:
 
     // Nothing is being written now.
     bool is_broken() const;
-    std::vector<std::string> alarms() const;
+    std::vector<Alarm> alarms() const;
 
 private:
     using Clock = std::chrono::steady_clock;

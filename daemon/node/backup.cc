@@ -116,10 +116,10 @@ public:
 
     // Once all frames are there.
     Result<Backup, ConfigError> finish(std::uint64_t digest) {
-        if (!hash_) return ConfigError{"it holds no state"};
+        if (!hash_) return ConfigError{"the backup contains no state"};
         if (!loaded_ || machine_->applied() != header_->applied ||
             machine_->globals().level != header_->format_level) {
-            return ConfigError{"its state is not the one that its hash says"};
+            return ConfigError{"the backup is corrupt: its state does not match its hash"};
         }
         return Result<Backup, ConfigError>(
             boost::system::in_place_value,
@@ -239,11 +239,11 @@ Result<Backup, ConfigError> read_backup(const std::filesystem::path& file) {
     ::close(descriptor);
     if (count < 0) return trouble(std::strerror(error));
     if (const auto level = loader.unknown_level()) {
-        return trouble("it is of format level " + std::to_string(*level) +
-                       ": use a gaveld that knows it");
+        return trouble("the backup has format level " + std::to_string(*level) +
+                       "; use a newer gaveld that supports it");
     }
     if (!frames.complaint().empty()) return trouble(frames.complaint());
-    if (!frames.complete()) return trouble("it is not complete: its end is missing");
+    if (!frames.complete()) return trouble("the backup is incomplete: its end marker is missing");
     auto backup = loader.finish(frames.digest());
     if (!backup) return trouble(backup.error().what);
     return backup;

@@ -16,10 +16,10 @@ std::uint64_t CheckedSnapshot::applied() const { return snapshot_->applied(); }
 std::optional<proto::SnapshotChunk> CheckedSnapshot::read(const statemachine::RowKey& after) {
     auto chunk = snapshot_->read(after);
     if (!chunk || take(*chunk)) return chunk;
-    log::error("the state cannot be handed on",
+    log::write(log::snapshot_read_failed,
                {{"reason",
-                 "its rows on the disk are not those that its hash names: remove this member and "
-                 "let it join anew, empty"}});
+                 "the state on disk does not match its hash; remove this member and rejoin it with "
+                 "an empty data directory"}});
     return std::nullopt;
 }
 

@@ -1,9 +1,10 @@
 #include "daemon/node/conditions.h"
 
 #include <algorithm>
-#include <string_view>
+
 #include <utility>
 
+#include "alarms/queries.h"
 #include "api/member_plan.h"
 #include "base/utf8.h"
 #include "base/words.h"
@@ -15,9 +16,6 @@ constexpr std::chrono::seconds condition_interval{1};
 constexpr std::chrono::seconds condition_lasts{3};
 // After a start or an election, a member needs a moment to hear the leader and to say so.
 constexpr std::chrono::seconds miss_counts_after{2};
-// A silence that is too short for an alarm travels among the alarms all the same. Older programs
-// refuse a message with a field that they do not know.
-constexpr std::string_view short_silence = ") is not heard from at the moment";
 
 bool misses_leader(const api::Status& own, const api::MemberView& view) {
     if (view.member.id != own.member_id)
@@ -41,32 +39,21 @@ bool misses_member(const api::Status& own, const api::MemberView& one,
     return one.condition && std::ranges::count(one.condition->missed, other.member.id) > 0;
 }
 
-bool names_silence(const std::vector<std::string>& alarms, const api::MemberView& view) {
-    return std::ranges::any_of(alarms, [&view](const std::string& alarm) {
-        return api::tells_of_silence(alarm, view.member.id);
-    });
-}
-
-void add_short_silences(const api::Status& own, std::vector<std::string>& alarms) {
-    for (const api::MemberView& view : own.members) {
-        if (is_heard(own, view) || names_silence(alarms, view)) continue;
-        alarms.push_back("member " + std::to_string(view.member.id) + " (" + view.member.name);
-        alarms.back() += short_silence;
+// A value may name a file, whose name can be any bytes.
+void make_values_printable(Alarm& alarm) {
+    constexpr std::size_t character_bytes_max = 4;
+    for (auto& [name, value] : alarm.values) {
+        auto* text = std::get_if<std::string>(&value);
+        if (text == nullptr) continue;
+        if (!valid_utf8(*text)) *text = "(not UTF-8)";
+        if (text->size() > proto::alarm_bytes_max)
+            *text = shorten(*text, proto::alarm_bytes_max / character_bytes_max);
     }
-}
-
-void read_silences(const api::Status& own, api::Condition& told) {
-    for (const api::MemberView& view : own.members) {
-        if (names_silence(told.alarms, view)) told.missed.push_back(view.member.id);
-    }
-    std::erase_if(told.alarms,
-                  [](const std::string& alarm) { return alarm.ends_with(short_silence); });
 }
 
 }  // namespace
 
-proto::Condition condition_of(const api::Status& own,
-                              const std::vector<std::string>& other_alarms) {
+proto::Condition condition_of(const api::Status& own, const std::vector<Alarm>& other_alarms) {
     proto::Condition condition{.ready = own.ready,
                                .leader = own.leader_id,
                                .level = own.format_level,
@@ -75,27 +62,26 @@ proto::Condition condition_of(const api::Status& own,
                                .log_bytes_max = own.log_bytes_max,
                                .state_bytes = own.state_bytes,
                                .state_bytes_max = own.state_bytes_max};
-    constexpr std::size_t character_bytes_max = 4;
     // Those of quotas come early, and every member has them anyway. So the last ones stay.
-    std::vector<std::string>& alarms = condition.alarms = own.alarms;
+    std::vector<Alarm>& alarms = condition.alarms = own.alarms;
     alarms.insert(alarms.end(), other_alarms.begin(), other_alarms.end());
-    add_short_silences(own, alarms);
+    for (const api::MemberView& view : own.members) {
+        const bool is_unreachable =
+            !is_heard(own, view) || reports_unreachable(alarms, view.member.id);
+        if (is_unreachable && condition.unreachable.size() < proto::marked_too_max)
+            condition.unreachable.push_back(view.member.id);
+    }
     if (alarms.size() > proto::told_alarms_max) {
         alarms.erase(alarms.begin(), alarms.end() - proto::told_alarms_max);
-        alarms.front() = "it has more alarms, which its own status shows";
+        alarms.front() = make_alarm(AlarmCode::more_alarms);
     }
-    for (std::string& alarm : alarms) {
-        // An alarm may name a file, whose name is any bytes.
-        if (!valid_utf8(alarm)) alarm = "it has an alarm that only its own status shows";
-        if (alarm.size() > proto::alarm_bytes_max)
-            alarm = shorten(alarm, proto::alarm_bytes_max / character_bytes_max);
-    }
+    std::ranges::for_each(alarms, make_values_printable);
     return condition;
 }
 
 void Conditions::hear(std::uint16_t member, proto::Condition condition, Time now) {
     std::erase_if(heard_, [now](const auto& one) { return now - one.second.at > condition_lasts; });
-    std::erase_if(condition.alarms, [](const std::string& alarm) { return !valid_utf8(alarm); });
+    std::ranges::for_each(condition.alarms, make_values_printable);
     heard_[member] = {std::move(condition), now};
 }
 
@@ -113,8 +99,8 @@ void Conditions::add_to(api::Status& status, Time now) const {
                           .log_bytes_max = told.log_bytes_max,
                           .state_bytes = told.state_bytes,
                           .state_bytes_max = told.state_bytes_max,
-                          .alarms = told.alarms};
-        read_silences(status, *view.condition);
+                          .alarms = told.alarms,
+                          .missed = told.unreachable};
     }
     for (api::MemberView& view : status.members) {
         const auto since = leaderless_since_.find(view.member.id);

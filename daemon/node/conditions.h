@@ -12,8 +12,8 @@
 
 namespace gavel::daemon {
 
-// Within the limits of the message: further alarms are left out, and long ones cut.
-proto::Condition condition_of(const api::Status& own, const std::vector<std::string>& other_alarms);
+// Within the limits of the message: further alarms are left out, and long values cut.
+proto::Condition condition_of(const api::Status& own, const std::vector<Alarm>& other_alarms);
 
 // What the other members tell of themselves, and when this one is to tell them. Of the core thread.
 class Conditions {

@@ -4,11 +4,11 @@
 
 #include "api/durations.h"
 #include "api/numbers.h"
+#include "daemon/alarm_log.h"
 
 namespace gavel::daemon {
 namespace {
 
-using log::Level;
 using statemachine::Member;
 
 // A use that trembles around its bound is one alarm.
@@ -31,15 +31,13 @@ std::string silent_voters(const api::Status& status) {
     return names;
 }
 
-// A count that changes makes no new alarm.
-std::string without_count(const std::string& alarm) {
-    if (alarm.starts_with("the audit has lost ")) return "the audit has lost lines";
-    // The last such words, for a quota's prefix may hold any.
-    std::size_t end = 0;
-    for (const char* words : {" is filling up: ", " is nearly used up: "}) {
-        if (const auto at = alarm.rfind(words); at != std::string::npos) end = std::max(end, at);
-    }
-    return end == 0 ? alarm : alarm.substr(0, end) + " is filling up";
+// An alarm stays the same while only its numbers and its severity change.
+bool is_same_alarm(const Alarm& one, const Alarm& other) {
+    const auto is_same_value = [](const auto& left, const auto& right) {
+        return left == right || std::holds_alternative<std::uint64_t>(left.second);
+    };
+    return one.code == other.code && one.member == other.member &&
+           std::ranges::equal(one.values, other.values, is_same_value);
 }
 
 }  // namespace
@@ -56,46 +54,50 @@ void Diary::note_majority(const api::Status& status, Time now) {
     // One that wakes from a pause has yet to read what the others have sent.
     if (std::exchange(lacked_majority_, lacks_it) && lacks_it && !majority_lost_at_) {
         majority_lost_at_ = now;
-        write_(Level::error, "no majority is heard: no writes, no linearizable reads",
-               {{"silent", silent_voters(status)}});
+        write_(log::quorum_lost, {{"silent", silent_voters(status)}});
     }
     if (status.leader_id == 0 || status.lacks_majority || !majority_lost_at_) return;
     const auto lasted = std::chrono::ceil<std::chrono::milliseconds>(now - *majority_lost_at_);
     majority_lost_at_.reset();
-    write_(Level::info, "the majority is back", {{"after", api::format_duration(lasted)}});
+    write_(log::quorum_restored, {{"after", api::format_duration(lasted)}});
 }
 
 void Diary::note_members(const statemachine::Epoch& newest) {
     if (members_ && members_->number == newest.number) return;
     const auto before = std::exchange(members_, newest);
     if (!before) return;
-    const auto tell = [&](const Member& member, std::string_view what) {
-        write_(Level::info, what,
-               {{"member", member.id},
-                {"name", member.name},
-                {"epoch", newest.number},
-                {"from_slot", newest.first_slot}});
+    const auto tell = [&](const Member& member, const log::Event& event) {
+        write_(event, {{"member", member.id},
+                       {"name", member.name},
+                       {"epoch", newest.number},
+                       {"from_slot", newest.first_slot}});
     };
     for (const Member& member : before->members) {
-        if (find_in_epoch(newest, member.id) == nullptr) tell(member, "a member was removed");
+        if (find_in_epoch(newest, member.id) == nullptr) tell(member, log::member_removed);
     }
     for (const Member& member : newest.members) {
         const Member* was = find_in_epoch(*before, member.id);
         const bool votes = member.role == statemachine::Role::voter;
         const bool voted = was != nullptr && was->role == statemachine::Role::voter;
-        if (was == nullptr) tell(member, "a member was added");
-        if (votes != voted) tell(member, votes ? "a member was promoted" : "a member was demoted");
+        if (was == nullptr) tell(member, log::member_added);
+        if (votes != voted) tell(member, votes ? log::member_promoted : log::member_demoted);
     }
 }
 
 void Diary::note_alarms(const api::Status& status, Time now) {
-    for (const std::string& alarm : status.alarms) {
-        if (alarms_.insert_or_assign(without_count(alarm), now).second)
-            write_(Level::warning, "an alarm begins", {{"alarm", alarm}});
+    for (const Alarm& alarm : status.alarms) {
+        const auto seen = std::ranges::find_if(
+            alarms_, [&alarm](const SeenAlarm& each) { return is_same_alarm(each.alarm, alarm); });
+        if (seen != alarms_.end()) {
+            *seen = {alarm, now};
+        } else {
+            alarms_.push_back({alarm, now});
+            write_(log::alarm_raised, alarm_fields(alarm));
+        }
     }
-    std::erase_if(alarms_, [&](const auto& seen) {
-        if (now - seen.second < alarm_lingers) return false;
-        write_(Level::info, "an alarm is over", {{"alarm", seen.first}});
+    std::erase_if(alarms_, [&](const SeenAlarm& seen) {
+        if (now - seen.last_seen < alarm_lingers) return false;
+        write_(log::alarm_cleared, alarm_fields(seen.alarm));
         return true;
     });
 }
@@ -105,14 +107,14 @@ void Diary::note_lapse(const statemachine::LockEvent& lock, Time now) {
     if (lapses_ == 0) lapses_since_ = now;
     if (++lapses_ > lapses_a_second) return;
     write_(
-        Level::info, "a lock was lost: its session has lapsed",
+        log::lock_expired,
         {{"lock", lock.lock}, {"session", api::session_id(lock.session)}, {"token", lock.token}});
 }
 
 void Diary::close_second_of_lapses(Time now) {
     if (now - lapses_since_ < std::chrono::seconds(1)) return;
     if (lapses_ > lapses_a_second)
-        write_(Level::info, "more locks were lost so", {{"locks", lapses_ - lapses_a_second}});
+        write_(log::locks_expired, {{"locks", lapses_ - lapses_a_second}});
     lapses_ = 0;
 }
 

@@ -3,11 +3,10 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
-#include <map>
+
 #include <optional>
-#include <string>
-#include <string_view>
 #include <utility>
+#include <vector>
 
 #include "api/gateway.h"
 #include "daemon/log.h"
@@ -19,9 +18,9 @@ namespace gavel::daemon {
 class Diary {
 public:
     using Time = std::chrono::steady_clock::time_point;
-    using Write = std::function<void(log::Level, std::string_view, log::Fields)>;
+    using Write = std::function<void(const log::Event&, log::Fields)>;
 
-    explicit Diary(Write write = log::add) : write_(std::move(write)) {}
+    explicit Diary(Write write = log::write) : write_(std::move(write)) {}
 
     // The first two log what differs from their last call.
     void note(const api::Status& status, Time now);
@@ -37,7 +36,11 @@ private:
     bool lacked_majority_ = false;
     std::optional<Time> majority_lost_at_{};
     std::optional<statemachine::Epoch> members_{};
-    std::map<std::string, Time> alarms_{};  // When each was seen last.
+    struct SeenAlarm {
+        Alarm alarm{};
+        Time last_seen{};
+    };
+    std::vector<SeenAlarm> alarms_{};
     Time lapses_since_{};
     std::uint64_t lapses_ = 0;
 };

@@ -41,7 +41,7 @@ public:
     std::optional<proto::SnapshotChunk> read(const statemachine::RowKey& after) override {
         auto piece = reader_->read(after, proto::snapshot_chunk_bytes);
         if (!piece) {
-            log::error("the state cannot be handed on", {{"reason", piece.error().what}});
+            log::write(log::snapshot_read_failed, {{"reason", piece.error().what}});
             return std::nullopt;
         }
         proto::SnapshotChunk chunk{
@@ -235,8 +235,7 @@ void Disk::start_state() {
             const auto damage = state_.damage();
             state_.write_anew(rows, batch->globals, between);
             if (damage) {
-                log::warning("the state was written anew from memory: look at the disk",
-                             {{"reason", *damage}});
+                log::write(log::state_rebuilt, {{"reason", *damage + " is corrupt"}});
             }
         } else {
             state_.commit(rows, batch->globals, between);
@@ -270,8 +269,8 @@ void Disk::tidy_state() {
         const bool was_in_files = state_.is_in_files();
         leisure_.begin();
         const auto error = state_.tidy(stopping_.get_token(), [this] { make_way(); });
-        if (error) log::warning("the state stays in its tables", {{"reason", error->what}});
-        if (state_.is_in_files() && !was_in_files) log::info("the state has moved to files");
+        if (error) log::write(log::state_migration_failed, {{"reason", error->what}});
+        if (state_.is_in_files() && !was_in_files) log::write(log::state_migrated);
         post_([this] {
             state_busy_ = writes_rows_ = false;
             measure_state();
@@ -300,8 +299,8 @@ paxos::LearnAnswer Disk::read(const paxos::LogRead& wanted) {
     if (!answer.values.empty() || !held) return answer;
     if (log_.is_damaged(wanted.from)) {
         if (std::exchange(told_damaged_[wanted.to], wanted.from) != wanted.from) {
-            log::warning("a log entry is damaged or missing; who lacks it gets a snapshot",
-                         {{"slot", wanted.from.number}, {"asked_by", wanted.to.number}});
+            log::write(log::log_entry_unreadable,
+                       {{"slot", wanted.from.number}, {"asked_by", wanted.to.number}});
         }
         // As good as cut: who lacks it is given the state, which holds what it did.
         answer.oldest = wanted.from.next();
@@ -317,7 +316,7 @@ paxos::LearnAnswer Disk::read(const paxos::LogRead& wanted) {
 std::unique_ptr<core::SnapshotReader> Disk::snapshot() const {
     if (state_.bars_snapshots()) return nullptr;
     auto reader = state_.snapshot();
-    if (!reader) log::error("the state cannot be handed on", {{"reason", reader.error().what}});
+    if (!reader) log::write(log::snapshot_read_failed, {{"reason", reader.error().what}});
     if (!reader || *reader == nullptr) return nullptr;
     return std::make_unique<StateSnapshot>(std::move(*reader));
 }

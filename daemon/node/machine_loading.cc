@@ -11,8 +11,7 @@ std::optional<persistence::StorageError> load_machine(const persistence::StateSt
     if (!globals) return globals.error();
     if (!*globals || machine.finish_load(**globals)) return std::nullopt;
     return persistence::StorageError{
-        .what =
-            "the state on disk is not the one that was written (its hash or its epochs are wrong)",
+        .what = "the state on disk is corrupt: its hash or its membership epochs are invalid",
         .is_final = true};
 }
 

@@ -116,11 +116,11 @@ bool MemoryPolicy::state_adds_to_pressure() const {
     return pressure_ == Pressure::critical && with_history_ >= critical_margin(tightest_) / 2;
 }
 
-std::optional<std::string> MemoryPolicy::pressure_alarm() const {
+std::optional<Alarm> MemoryPolicy::pressure_alarm() const {
     if (pressure_ == Pressure::normal) return std::nullopt;
-    return std::string("this member is ") +
-           (pressure_ == Pressure::high ? "low on" : "almost out of") + " memory, as limited by " +
-           describe_source(tightest_.source);
+    return make_alarm(
+        pressure_ == Pressure::high ? AlarmCode::memory_low : AlarmCode::memory_exhausted,
+        {{"source", describe_source(tightest_.source)}});
 }
 
 // A member that fetches a snapshot holds two states. The rest is for requests and unwritten rows.

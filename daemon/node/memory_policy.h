@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "alarms/alarm.h"
 #include "daemon/node/memory_limits.h"
 
 namespace gavel::daemon {
@@ -26,7 +27,7 @@ struct StateCounts {
 std::uint64_t estimate_memory(const StateCounts& state);
 
 // Decides how much memory the state may take, and whether the memory as a whole is running out
-// (docs/operating.md, Memory). Pure: samples of the limits and of the state come in.
+// (docs/hardware.md, Memory). Pure: samples of the limits and of the state come in.
 class MemoryPolicy {
 public:
     // Describes the measured use, which includes other processes under the same limit.
@@ -44,7 +45,7 @@ public:
     Pressure pressure() const { return pressure_; }
     // The limit that is closest to being reached.
     const MemoryLimit& tightest() const { return tightest_; }
-    std::optional<std::string> pressure_alarm() const;
+    std::optional<Alarm> pressure_alarm() const;
 
     // The latest estimate. It leaves out the key history, unless that causes a rejection of writes
     // or is about to.

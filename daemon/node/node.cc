@@ -39,13 +39,13 @@ const char* logged_name(core::Turn::Named::Fate fate) {
         case core::Turn::Named::Fate::skipped:
             return "skipped: its command cannot be decoded";
         case core::Turn::Named::Fate::executed:
-            return "not skipped: its command can be decoded, and is executed";
+            return "not skipped: its command can be decoded and was executed";
         case core::Turn::Named::Fate::empty:
-            return "nothing to skip: it holds no command";
+            return "nothing to skip: the slot has no command";
         case core::Turn::Named::Fate::behind:
             break;
     }
-    return "nothing to skip: the state on the disk is beyond it";
+    return "nothing to skip: the state on disk is already past this slot";
 }
 
 }  // namespace
@@ -98,7 +98,7 @@ void Node::Impl::tick() {
 void Node::Impl::tell_diary(api::Status own) {
     if (!core_ || leaving_) return;
     // watch_volume() logs this one at once, with its figures.
-    std::erase(own.alarms, words_for(volume_));
+    if (const auto alarm = alarm_of(volume_)) std::erase(own.alarms, *alarm);
     if (options_.audit_alarms)
         std::ranges::move(options_.audit_alarms(), std::back_inserter(own.alarms));
     std::ranges::move(api::access_alarms(access(), own, !options_.peer_tls.allows_plain),
@@ -139,7 +139,7 @@ void Node::Impl::follow_level() {
     if (level() == globals().level) return;
     level_.store(globals().level, std::memory_order_relaxed);
     peers_->set_level(globals().level);
-    log::info("the format level has risen", {{"format_level", globals().level}});
+    log::write(log::format_level_raised, {{"format_level", globals().level}});
 }
 
 // When the process was stopped, what a client asked meanwhile may be taken in before the next tick.
@@ -172,7 +172,7 @@ void Node::Impl::turn() {
     disk_.right_of_way().claim(turn.long_command_follows);
     if (turn.diverged) end_diverged(*turn.diverged);
     if (!turn.undecodable.empty()) end_undecodable(turn.undecodable);
-    if (turn.retired) retire("a majority of the members has what it had");
+    if (turn.retired) retire("a quorum of the remaining members has all of its data");
     follow_level();
     follow_members();
     applied_.store(core_->machine().applied(), std::memory_order_relaxed);
@@ -184,23 +184,23 @@ void Node::Impl::turn() {
     if (!turn.roles.empty()) core_->report_soon();
     for (const auto& role : turn.roles) {
         peers_->on_leader(role.ballot);
-        log::info("role", {{"role", logged_name(role.role)},
-                           {"leader", role.leader.number},
-                           {"ballot", role.ballot.number()}});
+        log::write(log::role, {{"role", logged_name(role.role)},
+                               {"leader", role.leader.number},
+                               {"ballot", role.ballot.number()}});
     }
     for (const auto& [slot, fate] : turn.named) {
-        log::info("a slot of --skip-slots", {{"slot", slot.number}, {"fate", logged_name(fate)}});
+        log::write(log::slot_skipped, {{"slot", slot.number}, {"fate", logged_name(fate)}});
     }
     for (const auto& event : turn.forced) {
         const auto& lock = std::get<statemachine::LockEvent>(event.body);
         const bool broken = lock.change == statemachine::LockEvent::Change::broken;
-        log::info(broken ? "lock broken by an operator" : "lock-delay ended by an operator",
-                  {{"lock", lock.lock},
-                   {"session", api::session_id(lock.session)},
-                   {"token", lock.token},
-                   {"revision", event.revision},
-                   {"author", lock.author},
-                   {"reason", lock.comment}});
+        log::write(broken ? log::lock_broken : log::lock_delay_ended,
+                   {{"lock", lock.lock},
+                    {"session", api::session_id(lock.session)},
+                    {"token", lock.token},
+                    {"revision", event.revision},
+                    {"author", lock.author},
+                    {"reason", lock.comment}});
     }
     if (!lacks_state()) diary_.note_members(globals().epochs.back());
     for (const auto& lock : turn.lapsed) diary_.note_lapse(lock, Clock::now());
@@ -389,9 +389,9 @@ bool Node::Impl::holds_requests(std::chrono::milliseconds timeout) const {
 
 std::string Node::Impl::why_beginning() const {
     if (installing_) return "installing a snapshot";
-    if (core_) return "waiting for its first state";
-    return founding_ ? "waiting for all initial members to agree where the cluster begins"
-                     : "waiting to meet every initial member";
+    if (core_) return "waiting for its first snapshot";
+    return founding_ ? "waiting for all initial members to agree on the first revision"
+                     : "waiting to connect to all initial members";
 }
 
 api::Status Node::Impl::status() const {
@@ -410,7 +410,7 @@ api::Status Node::Impl::status() const {
         status.version = options_.version;
         status.boot = boot_;
         status.not_ready_reason = leaving_ ? "shutting down" : why_beginning();
-        if (installing_) status.alarms.emplace_back("installing a snapshot");
+        if (installing_) status.alarms.push_back(make_alarm(AlarmCode::snapshot_installing));
         status.is_founding = !installing_ && !leaving_ && identity_.contacts.empty();
         status.epochs = machine_->globals().epochs;
         status.format_level = globals().level;

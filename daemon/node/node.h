@@ -57,9 +57,9 @@ public:
         // Called on the core thread, a few times per second for as long as the loop turns.
         std::function<void(const api::Status&)> alive{};
         // Likewise: the alarms of TLS and audit, which it tells the other members with its own.
-        std::function<std::vector<std::string>()> other_alarms{};
+        std::function<std::vector<Alarm>()> other_alarms{};
         // Those of the audit alone, for the log. TLS logs its own.
-        std::function<std::vector<std::string>()> audit_alarms{};
+        std::function<std::vector<Alarm>()> audit_alarms{};
         // Likewise, if this member has TLS: the names of those with which it speaks plain, and
         // what its own certificate has to name.
         std::function<void(std::vector<std::string> plain, RecordedNames own)> on_wires{};

@@ -31,8 +31,7 @@ void Node::Impl::note_access(const statemachine::Machine& machine) {
     if (book->is_on()) ::prctl(PR_SET_DUMPABLE, 0);
     const auto& first = options_.first_operator;
     if (is_closed() && first && book->is_on() && !book->identities.contains(first->identity)) {
-        log::warning(
-            "the token of --first-token-file does not count: the cluster has no identity admin");
+        log::write(log::first_token_ignored);
     }
     auto fresh = book;
     {
@@ -82,18 +81,16 @@ void Node::Impl::enable_first_access() {
                    executed != nullptr
                        ? std::get_if<statemachine::AccessChanged>(&executed->outcome)
                        : nullptr;
-               if (changed != nullptr && changed->created) log::info("access control is on");
+               if (changed != nullptr && changed->created) log::write(log::access_control_enabled);
            });
 }
 
 void Node::Impl::add_access_to(api::Status& status) const {
     if (!is_closed() || !std::exchange(status.ready, false)) return;
-    status.not_ready_reason = "waiting for access control";
+    status.not_ready_reason =
+        "waiting for access control to be enabled and anonymous access to be restricted";
     if (globals().level < statemachine::access_level || !is_unused()) {
-        status.alarms.emplace_back(
-            "--require-access keeps this member closed while anonymous may do everything: at its "
-            "socket run gavel "
-            "access enable, and narrow anonymous");
+        status.alarms.push_back(make_alarm(AlarmCode::access_control_required));
     }
 }
 

@@ -43,7 +43,8 @@ void Node::Impl::note_address(const proto::Hello& hello) {
         return;
     }
     if (book_.present(hello.member, globals()).value_or(*told) != *told) {
-        log::info("a member has moved", {{"member", hello.member}, {"to", hello.peer_address}});
+        log::write(log::member_address_changed,
+                   {{"member", hello.member}, {"to", hello.peer_address}});
     }
     book_.on_told(hello.member, *told);
     if (peers_->connected({hello.member}))

@@ -69,7 +69,7 @@ void Node::Impl::serve_backups() {
                 std::make_unique<CheckedSnapshot>(std::move(snapshot)), header);
             std::erase_if(open_backups_, [](const auto& each) { return each.expired(); });
             open_backups_.push_back(writer);
-            log::info("backup", {{"slot", header.applied}});
+            log::write(log::backup, {{"slot", header.applied}});
             waiting.done(std::make_shared<OpenBackup>(*this, std::move(writer)));
         } else if (Clock::now() >= waiting.deadline) {
             waiting.done(api::Failure{api::Failure::Kind::timed_out});
@@ -95,16 +95,11 @@ void Node::Impl::bound_snapshots() {
     const bool has_outgrown = left < map_bytes / 4;
     std::erase_if(open_backups_, [](const auto& each) { return each.expired(); });
     if ((is_much || !has_outgrown) && !open_backups_.empty()) {
-        log::warning(
-            "backups are cut short: the state's room is filling while they hold pages of it",
-            {{"map_bytes", map_bytes}, {"held_bytes", held}});
+        log::write(log::backups_aborted, {{"map_bytes", map_bytes}, {"held_bytes", held}});
         end_backups();
     }
     if (is_much && source_.let_go()) {
-        log::warning(
-            "members that fetch the state begin anew: its room is filling while they hold pages "
-            "of it",
-            {{"map_bytes", map_bytes}, {"held_bytes", held}});
+        log::write(log::snapshots_aborted, {{"map_bytes", map_bytes}, {"held_bytes", held}});
     }
 }
 

@@ -139,7 +139,7 @@ private:
         full,
         without_a_file
     };
-    static const char* words_for(VolumeIs volume);
+    static std::optional<Alarm> alarm_of(VolumeIs volume);
     VolumeIs judge_volume() const;
     bool goes_on_in_its_log() const;
     void watch_volume();
@@ -215,8 +215,9 @@ private:
     // Beginning and end.
     void begin();
     void go_on_founding();
-    bool hears_of_founding(paxos::MemberId from, const proto::MemberReport& report);
-    void tell_founder(paxos::MemberId to, core::FoundingWord word);
+    void on_bootstrap_base(paxos::MemberId from, const proto::BootstrapBase& message);
+    void check_bootstrap_against(const proto::MemberReport& report);
+    void tell_founder(paxos::MemberId to, proto::BootstrapBase message);
     void make_core();
     bool may_take(const statemachine::Machine& snapshot) const;
     void begin_anew_from(statemachine::Machine snapshot);

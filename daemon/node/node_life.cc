@@ -45,8 +45,8 @@ Result<std::unique_ptr<Node>, persistence::StorageError> Node::open(Options opti
     auto error = load_machine(state, machine);
     if (error && !error->is_final && state.go_back(log.oldest().number, log.last().number)) {
         // Without the remedy, which is not needed.
-        log::warning("the state goes back to older files, and the log gives the rest",
-                     {{"reason", error->what.substr(0, error->what.find(':'))}});
+        log::write(log::state_rolled_back,
+                   {{"reason", error->what.substr(0, error->what.find_first_of(":;"))}});
         machine = blank_machine(options, log.identity());
         error = load_machine(state, machine);
     }
@@ -54,9 +54,9 @@ Result<std::unique_ptr<Node>, persistence::StorageError> Node::open(Options opti
     // A state is written only behind the entries that led to it.
     if (machine.applied() > std::max(log.last().number, state.replaced())) {
         return persistence::StorageError{
-            .what = "the state stands at slot " + std::to_string(machine.applied()) +
-                    ", but the log ends before it: the log was set back; "
-                    "remove this member and let it join anew, empty",
+            .what = "the state is at slot " + std::to_string(machine.applied()) +
+                    ", but the log ends earlier, so the log is an outdated copy; remove this "
+                    "member and rejoin it with an empty data directory",
             .is_final = true};
     }
     state.release_pages();
@@ -125,14 +125,14 @@ Node::Impl::Impl(Options options, persistence::LogStore log, persistence::StateS
 void Node::Impl::start(std::uint16_t port) {
     peer_port = port;
     if (const auto first = parse_address(identity_.peer_address); first && *first != book_.own()) {
-        log::info("this member has moved",
-                  {{"from", identity_.peer_address}, {"to", to_string(book_.own())}});
+        log::write(log::own_address_changed,
+                   {{"from", identity_.peer_address}, {"to", to_string(book_.own())}});
     }
     peers_->start();
     if (may_vote()) {
         begin();
     } else {
-        log::info("waiting to meet every initial member before voting");
+        log::write(log::bootstrap_waiting);
     }
     tick();
     thread_ = std::thread([this] {
@@ -164,7 +164,7 @@ void Node::Impl::go_on_founding() {
         if (!durable) persistence::end_process("gaveld: " + durable.error().what + ".\n");
         durable_ = std::move(*durable);
     }
-    const auto word = base ? core::FoundingWord::verdict_of(globals()) : founding_->wish();
+    const auto word = base ? core::decided_base(globals()) : founding_->wish();
     for (const auto& founder : options_.initial_members) {
         if (founder.id != identity_.member) tell_founder({founder.id}, word);
     }
@@ -174,30 +174,31 @@ void Node::Impl::go_on_founding() {
     schedule_turn();
 }
 
-// True: the report is none for the core.
-bool Node::Impl::hears_of_founding(paxos::MemberId from, const proto::MemberReport& report) {
-    const auto word = core::FoundingWord::in(report);
+void Node::Impl::on_bootstrap_base(paxos::MemberId from, const proto::BootstrapBase& message) {
+    if (founding_) {
+        founding_->on_base(from, message);
+        go_on_founding();
+    } else if (core_ && !message.is_decided) {
+        tell_founder(from, core::decided_base(globals()));
+    }
+}
+
+void Node::Impl::check_bootstrap_against(const proto::MemberReport& report) {
     // The others have begun at slot 1 after all, with an older program. They must not take this
     // empty state for a later one.
     if (globals().leader_start == 0 && report.applied > 0 &&
         report.applied < globals().versions_floor) {
         end_diverged({globals().applied});
     }
-    if (founding_) {
-        founding_->on_report(from, report);
-        go_on_founding();
-    } else if (core_ && word && word->kind == core::FoundingWord::Kind::wish) {
-        tell_founder(from, core::FoundingWord::verdict_of(globals()));
-    }
-    return word.has_value();
+    if (!founding_) return;
+    founding_->on_report(report);
+    go_on_founding();
 }
 
-void Node::Impl::tell_founder(paxos::MemberId to, core::FoundingWord word) {
-    proto::MemberReport report = word.as_report();
-    // An older member shows these to its clients.
-    report.client_address = options_.client_address;
-    report.version = hello().version;
-    peers_->send(to, std::move(report));
+void Node::Impl::tell_founder(paxos::MemberId to, proto::BootstrapBase message) {
+    message.client_address = options_.client_address;
+    message.version = hello().version;
+    peers_->send(to, std::move(message));
     peers_->flush();
 }
 
@@ -249,8 +250,8 @@ bool Node::Impl::may_take(const statemachine::Machine& snapshot) const {
 // leaves the old one. The others see a new boot, so nothing that was said to the old core
 // reaches the new one.
 void Node::Impl::begin_anew_from(statemachine::Machine snapshot) {
-    log::info("installing a snapshot",
-              {{"slot", snapshot.applied()}, {"instead_of", core_->machine().applied()}});
+    log::write(log::snapshot_installing,
+               {{"slot", snapshot.applied()}, {"instead_of", core_->machine().applied()}});
     if (!misses_a_snapshot()) slot_without_room_ = 0;
     room_awaited_ = slot_without_room_ != 0 ? std::min(2 * room_awaited_, room_awaited_max)
                                             : room_awaited_first;
@@ -279,7 +280,7 @@ void Node::Impl::begin_anew(Disk::Fresh fresh) {
     if (stopping_) return;
     const auto end = [](const std::string& reason) {
         persistence::end_soon();
-        log::error("cannot go on from a snapshot", {{"reason", reason}});
+        log::write(log::snapshot_install_failed, {{"reason", reason}});
         log::stop();
         std::_Exit(persistence::storage_exit_code);
     };
@@ -288,15 +289,13 @@ void Node::Impl::begin_anew(Disk::Fresh fresh) {
     durable_ = std::move(*fresh.durable);
     undecodable_ = undecodable_in(durable_);
     if (fresh.own_state) {
-        log::warning(
-            "a snapshot found no room: this member goes on from its own state, and fetches anew",
-            {{"slot", machine_->applied()},
-             {"own_slot", fresh.own_state->applied()},
-             {"boot", boot_}});
+        log::write(log::snapshot_no_space, {{"slot", machine_->applied()},
+                                            {"own_slot", fresh.own_state->applied()},
+                                            {"boot", boot_}});
         slot_without_room_ = machine_->applied();
         machine_ = std::move(fresh.own_state);
     } else {
-        log::info("installed a snapshot", {{"slot", machine_->applied()}, {"boot", boot_}});
+        log::write(log::snapshot_installed, {{"slot", machine_->applied()}, {"boot", boot_}});
         slot_without_room_ = 0;
     }
 
@@ -404,8 +403,7 @@ void Node::Impl::keep_last_notes() {
 
 void Node::Impl::end_loop() {
     if (const auto damage = disk_.state().damage())
-        log::error("the stored state stays damaged: the next start may refuse it",
-                   {{"reason", *damage}});
+        log::write(log::state_left_corrupt, {{"reason", *damage + " is corrupt"}});
     if (disk_.idle()) keep_last_notes();
     close_backups();
     lobby_.call_up(true);
@@ -416,24 +414,19 @@ void Node::Impl::end_loop() {
 // Nobody needs it any more. It ends for good, and a later start says why it does not serve.
 void Node::Impl::retire(const std::string& reason) {
     if (leaving_ || retired_.exchange(true)) return;
-    log::info("this member was removed from the cluster: it ends and does not come back",
-              {{"member", identity_.member}, {"reason", reason}});
+    log::write(log::removed_from_cluster, {{"member", identity_.member}, {"reason", reason}});
     const paxos::Slot at{globals().applied};
     disk_.write_note([at](persistence::LogStore& log) { return log.try_to_retire(at); },
                      [this](bool found_room) {
                          // Without the mark, the others tell its next start.
-                         if (!found_room)
-                             log::warning("the volume has no room to note the removal");
+                         if (!found_room) log::write(log::removal_not_recorded);
                          if (options_.on_removed && !leaving_) options_.on_removed();
                      });
 }
 
 // A state that is not that of the others is not served from, now or later.
 void Node::Impl::end_diverged(paxos::Slot slot) {
-    log::error(
-        "the state is not that of the other members: this member ends and must not "
-        "start again",
-        {{"slot", slot.number}});
+    log::write(log::state_diverged, {{"slot", slot.number}});
     disk_.log().condemn(slot);  // Behind the line, for the disk may stall.
     persistence::end_soon();    // Though the line may find no reader.
     log::stop();
@@ -447,21 +440,19 @@ void Node::Impl::end_undecodable(std::set<paxos::Slot> slots) {
     for (auto at = undecodable_.upper_bound(*slots.rbegin()); at != undecodable_.end(); ++at) {
         if (!options_.skipped_slots.contains(*at)) slots.insert(*at);
     }
-    log::error("this member ends: " + explain_undecodable(slots, options_.skipped_slots) +
-                   " to the options of every member (docs/recovery.md)",
-               {{"slots", to_string(slots)}});
+    log::write(log::command_undecodable,
+               {{"detail", explain_undecodable(slots, options_.skipped_slots) +
+                               " to the options of every member (docs/recovery.md)"},
+                {"slots", to_string(slots)}});
     log::stop();
     std::_Exit(undecodable_exit_code);
 }
 
 // Neither is a memory relied upon that is older than what others were told.
 void Node::Impl::end_set_back(const proto::Farewell& farewell) {
-    log::error(
-        "the data directory was set back in time: this member ends and must not start again; "
-        "remove it and let it join anew, with an empty directory",
-        {{"member", identity_.member},
-         {"told_by", farewell.hello.member},
-         {"reason", farewell.reason}});
+    log::write(log::data_directory_stale, {{"member", identity_.member},
+                                           {"told_by", farewell.hello.member},
+                                           {"reason", farewell.reason}});
     disk_.log().quarantine();
     persistence::end_soon();
     log::stop();

@@ -97,7 +97,7 @@ bool Node::Impl::left_before_it_joined(std::uint16_t member) const {
 
 std::optional<proto::Refusal> Node::Impl::admit(const proto::Hello& hello) {
     if (left_before_it_joined(hello.member)) {
-        return proto::Refusal{"it was no member when this one joined"};
+        return proto::Refusal{"it was no longer a member when this member joined"};
     }
     // Until the welcome, the earlier run stays the known one. It may still vote, and a copy of its
     // directory would lack those votes.
@@ -117,6 +117,8 @@ std::optional<proto::Acquaintance> Node::Impl::unwritten_start_in(const proto::H
 }
 
 // That member lives, and could follow a leader that can note its start.
+// A leader that is out of disk space, or has been writing the record for too long, therefore
+// transfers leadership, provided that the other voters, including the waiting one, are a majority.
 void Node::Impl::make_way_for(paxos::MemberId guest) {
     using std::chrono::milliseconds;
     // A note takes several syncs, and may wait behind as many.
@@ -135,9 +137,11 @@ bool Node::Impl::puts_off(const proto::Hello& hello, Peers::Verdict then) {
     if (!start) return false;
     if (core_) make_way_for({hello.member});
     guests_.await(hello.member, *start, Clock::now(), [this, then = std::move(then)](Word word) {
+        // The peer's earlier run may have voted during the write, so the handshake is validated
+        // again.
         if (word == Word::look_again) return then(std::nullopt);
         const char* cause =
-            word == Word::too_late ? " waits for its disk" : " has no room on its volume";
+            word == Word::too_late ? " is waiting for its disk" : " has no disk space";
         then(proto::Refusal{"member " + std::to_string(identity_.member) + cause +
                             Peers::refused_for_a_note});
     });
@@ -156,6 +160,7 @@ void Node::Impl::write_start(std::uint16_t member, const proto::Acquaintance& st
 
 // The start is on the disk, and was not admitted. If the known run has gone on, that start is a
 // copy's. Else it stays for this run's next try, or a slow disk would admit nobody.
+// A member that exits before this second write rejects the earlier run from then on.
 void Node::Impl::take_back(std::uint16_t member, const proto::Acquaintance& start) {
     const auto known = others_.known().find(member);
     if (known == others_.known().end() || known->second.incarnation != start.incarnation) return;
@@ -172,7 +177,7 @@ void Node::Impl::note_other(std::uint16_t member, const proto::Acquaintance& kno
 
 // The other one has admitted this member, durably, before it answered.
 void Node::Impl::on_connected(const proto::Hello& hello) {
-    log::info("connected to member", {{"member", hello.member}, {"boot", hello.boot}});
+    log::write(log::peer_connected, {{"member", hello.member}, {"boot", hello.boot}});
     conditions_.tell_soon();
     const bool was_mutual = others_.is_mutual(hello.member);
     others_.on_mutual(hello);
@@ -186,14 +191,13 @@ void Node::Impl::on_connected(const proto::Hello& hello) {
         schedule_turn();
     }
     if (core_ || founding_ || leaving_ || installing_ || !may_vote()) return;
-    log::info("met every initial member");
+    log::write(log::bootstrap_connected);
     begin();
     schedule_turn();
 }
 
 void Node::Impl::on_down(paxos::MemberId member, bool refused) {
-    log::info(refused ? "member is gone" : "connection to member broke",
-              {{"member", member.number}});
+    log::write(refused ? log::peer_down : log::peer_disconnected, {{"member", member.number}});
     conditions_.forget(member.number);
     if (!core_ || !refused) return;
     core_->peer_died(member);
@@ -206,8 +210,8 @@ void Node::Impl::on_farewell(const proto::Farewell& farewell) {
         lacks_state() && globals().founded_at == 0 && farewell.why == proto::Farewell::Why::removed;
     if (!has_nothing && !core::is_believed(farewell, globals(), others_)) {
         if (!disbelieved_.insert(farewell.hello.member).second) return;
-        log::warning("told by a stranger that this member must not go on",
-                     {{"member", farewell.hello.member}, {"reason", farewell.reason}});
+        log::write(log::untrusted_shutdown_notice,
+                   {{"member", farewell.hello.member}, {"reason", farewell.reason}});
     } else if (farewell.why == proto::Farewell::Why::set_back) {
         end_set_back(farewell);
     } else {
@@ -220,8 +224,11 @@ void Node::Impl::receive(paxos::MemberId from, proto::PeerMessage&& message) {
         if (core_) core_->on_readiness(from, condition->ready);
         return conditions_.hear(from.number, std::move(*condition), Clock::now());
     }
+    if (const auto* base = std::get_if<proto::BootstrapBase>(&message))
+        return on_bootstrap_base(from, *base);
     const auto* report = std::get_if<proto::MemberReport>(&message);
-    if ((report != nullptr && hears_of_founding(from, *report)) || !core_) return;
+    if (report != nullptr) check_bootstrap_against(*report);
+    if (!core_) return;
     const auto* removal = report != nullptr ? core::find_removed(globals(), from.number) : nullptr;
     if (removal != nullptr && report->durable + 1 >= removal->first_slot)
         book_.on_aware(from.number);
@@ -249,8 +256,8 @@ void Node::Impl::send(const std::vector<core::Outgoing>& messages) {
 
 void Node::Impl::tell_condition(const api::Status& own) {
     if (!core_ || own.members.size() < 2 || !conditions_.is_due(own, Clock::now())) return;
-    const proto::PeerMessage message = condition_of(
-        own, options_.other_alarms ? options_.other_alarms() : std::vector<std::string>());
+    const proto::PeerMessage message =
+        condition_of(own, options_.other_alarms ? options_.other_alarms() : std::vector<Alarm>());
     for (const api::MemberView& view : own.members) peers_->send({view.member.id}, message);
     peers_->flush();
 }

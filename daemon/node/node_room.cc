@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "alarms/catalogue.h"
 #include "core/alarms.h"
+#include "daemon/alarm_log.h"
 #include "daemon/log.h"
 #include "daemon/node/node_impl.h"
 
@@ -15,8 +17,6 @@ constexpr std::uint64_t unwritten_weight_max = 8 * StateRhythm::weight_max;
 constexpr std::uint64_t few_key_bytes = 2ULL << 20;
 constexpr std::size_t few_sessions = 2'000;
 constexpr std::uint64_t history_bytes_on_disk = 3 * statemachine::Limits{}.history_bytes;
-constexpr const char* disk_stalls = "the disk has not finished a write for 10 s or longer";
-constexpr const char* snapshot_waits = "a fetched snapshot waits for this member's disk";
 
 StateCounts count_state(const core::Core& core, const Room& room) {
     const statemachine::Machine& machine = core.machine();
@@ -35,30 +35,29 @@ void add_memory_to(api::Status& status, const MemoryPolicy& memory) {
     status.state_memory_bytes_max = memory.state_share();
     status.memory_used_bytes = memory.tightest().used;
     status.memory_limit_bytes = memory.tightest().bytes;
-    core::add_alarm_of_use(status.alarms, "the memory for the state on this member",
-                           status.state_memory_bytes, status.state_memory_bytes_max);
+    core::add_alarm_of_use(status.alarms, AlarmCode::state_memory_usage, status.state_memory_bytes,
+                           status.state_memory_bytes_max);
     if (auto alarm = memory.pressure_alarm()) status.alarms.push_back(*std::move(alarm));
 }
 
 }  // namespace
 
-const char* Node::Impl::words_for(VolumeIs volume) {
+std::optional<Alarm> Node::Impl::alarm_of(VolumeIs volume) {
     switch (volume) {
         case VolumeIs::filling:
-            return "the volume of the data directory is filling up";
+            return make_alarm(AlarmCode::disk_space_low);
         case VolumeIs::short_of_room:
-            return "the volume of the data directory has no room for a larger state";
+            return make_alarm(AlarmCode::disk_space_insufficient);
         case VolumeIs::full_for_the_state:
-            return "the volume of the data directory lacks blocks or inodes for the state: this "
-                   "member serves until its log is full";
+            return make_alarm(AlarmCode::disk_full_for_state);
         case VolumeIs::full:
-            return "the volume of the data directory is full: this member waits for room";
+            return make_alarm(AlarmCode::disk_full);
         case VolumeIs::without_a_file:
-            return "a file of the data directory was removed: this member takes no more writes";
+            return make_alarm(AlarmCode::data_file_removed);
         case VolumeIs::roomy:
             break;
     }
-    return "the volume of the data directory has room again";
+    return std::nullopt;
 }
 
 Node::Impl::VolumeIs Node::Impl::judge_volume() const {
@@ -131,19 +130,15 @@ void Node::Impl::watch_volume() {
     if ((volume_ == VolumeIs::full && before != volume_) || disk_.state().bars_snapshots()) {
         std::erase_if(open_backups_, [](const auto& each) { return each.expired(); });
         if (!open_backups_.empty()) {
-            log::warning("backups are cut short: the state needs the room that they hold");
+            log::write(log::backups_aborted);
             end_backups();
         }
-        if (source_.let_go())
-            log::warning(
-                "members that fetch the state begin anew: it needs the room that they hold");
+        if (source_.let_go()) log::write(log::snapshots_aborted);
     }
     if (volume_ == before) return;
-    if (volume_ == VolumeIs::roomy) {
-        log::info(words_for(volume_), {{"free_bytes", disk_.room().free_bytes()}});
-    } else {
-        log::warning(words_for(volume_), {{"free_bytes", disk_.room().free_bytes()}});
-    }
+    const log::Field free_bytes("free_bytes", disk_.room().free_bytes());
+    if (const auto alarm = alarm_of(before)) log_alarm_cleared(*alarm, {free_bytes});
+    if (const auto alarm = alarm_of(volume_)) log_alarm_raised(*alarm, {free_bytes});
 }
 
 // Of the commands since the latest commit began. Those of earlier runs count until their commit has
@@ -254,28 +249,31 @@ void Node::Impl::add_room_to(api::Status& status) const {
     status.volume_free_bytes = disk_.room().free_bytes();
     // One commit can take the state from below the alarm's threshold to its whole share.
     const Room expected = expected_room();
-    core::add_alarm_of_use(status.alarms, "the room of the state on this member's disk",
+    core::add_alarm_of_use(status.alarms, AlarmCode::state_size_usage,
                            expected.fills_map() ? expected.state_bytes : status.state_bytes,
                            expected.map_share());
     add_memory_to(status, memory_.policy());
-    if (volume_ != VolumeIs::roomy) status.alarms.emplace_back(words_for(volume_));
+    if (auto alarm = alarm_of(volume_)) status.alarms.push_back(*std::move(alarm));
     if (const auto damage = disk_.state().damage())
-        status.alarms.push_back(*damage + ": it is written anew from memory where there is room");
-    if (stalls() && !cannot_write()) status.alarms.emplace_back(disk_stalls);
+        status.alarms.push_back(make_alarm(AlarmCode::state_file_corrupt, {{"file", *damage}}));
+    const Alarm disk_stalls = make_alarm(AlarmCode::disk_stalled);
+    const Alarm snapshot_waits = make_alarm(AlarmCode::snapshot_waiting_for_disk);
+    if (stalls() && !cannot_write()) status.alarms.push_back(disk_stalls);
     for (auto& view : status.members) {
         if (view.member.id == identity_.member) view.stands_still = stands_still();
     }
-    if (holds_a_snapshot()) status.alarms.emplace_back(snapshot_waits);
+    if (holds_a_snapshot()) status.alarms.push_back(snapshot_waits);
     if (leaving_) return;
     if (cannot_write() || misses_a_snapshot()) {
         status.ready = false;
-        status.not_ready_reason = words_for(std::max(volume_, VolumeIs::short_of_room));
+        status.not_ready_reason =
+            alarm_message(alarm_of(std::max(volume_, VolumeIs::short_of_room)).value());
     } else if (holds_a_snapshot()) {
         status.ready = false;
-        status.not_ready_reason = snapshot_waits;
+        status.not_ready_reason = alarm_message(snapshot_waits);
     } else if (is_left_behind()) {
         status.ready = false;
-        status.not_ready_reason = disk_stalls;
+        status.not_ready_reason = alarm_message(disk_stalls);
     }
 }
 

@@ -7,7 +7,7 @@
 namespace gavel::daemon {
 
 // How a member divides what its options and its volume allow between the log and the state
-// (docs/storage.md, room). Arithmetic on one look at the disk.
+// (docs/storage.md, "Disk space"). Arithmetic on one look at the disk.
 struct Room {
     persistence::Space space{};
     std::uint64_t log_map_bytes{};

@@ -76,11 +76,15 @@ public:
 
     // Whether a shutdown leaves the commands that the state on disk lacks to the next start. It
     // then takes no longer than a crash.
+    // Commands that a start has replayed count as pending until their commit has finished.
+    // Otherwise each short run would lengthen the next start.
     static bool is_too_much_for_a_stop(std::uint64_t commands, std::uint64_t weight) {
         return commands > commands_at_a_stop_max || weight > weight_at_a_stop_max;
     }
 
     // To be asked at each tick.
+    // The writer does not rest when the member is idle, when much has accumulated, when disk space
+    // is short, or when a backup, a lagging member, a level mark or a shutdown is waiting for it.
     bool allows_rests(const Writing& writing, Time now) {
         note(writing.applied, now);
         owed_since_ = writing.is_owed ? std::optional(owed_since_.value_or(now)) : std::nullopt;

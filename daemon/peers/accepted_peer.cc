@@ -29,9 +29,9 @@ void AcceptedPeer::start(tcp::socket socket) {
     deadline_.async_wait([self](boost::system::error_code cancelled) {
         if (cancelled || !self->connection_ || self->connection_->has_said_hello) return;
         if (self->connection_->session() != nullptr && !self->secure_since_) {
-            return self->on_shaken("no handshake in time");
+            return self->on_shaken("the TLS handshake timed out");
         }
-        self->refuse("no hello in time");
+        self->refuse("the peer handshake timed out");
     });
     connection_->listen_in([self](bool is_tls) { self->on_first_bytes(is_tls); });
 }
@@ -39,22 +39,22 @@ void AcceptedPeer::start(tcp::socket socket) {
 void AcceptedPeer::on_first_bytes(bool is_tls) {
     if (!connection_) return;
     if (!is_tls) return connection_->speaks_http() ? turn_client_away() : receive();
-    if (!options_.tls.keyring)
-        return on_shaken("it speaks TLS, and this member has no --peer-cert");
+    if (!options_.tls.keyring) return on_shaken("it uses TLS, but this member has no --peer-cert");
     connection_->shake_hands(options_.tls.keyring, tls::Session::Side::accepts,
                              std::bind_front(&AcceptedPeer::on_shaken, shared_from_this()));
 }
 
 void AcceptedPeer::turn_client_away() {
     const std::string body =
-        R"({"type":"urn:gavel:problem:peer-port","title":"This is the port for members",)"
-        R"("status":421,"code":"peer-port","retryable":false,"detail":"this is the port for )"
-        R"(members (--peer-listen); clients use that of --listen, by default 7400"})";
+        R"({"type":"urn:gavel:problem:peer-port","title":"Request sent to the peer port",)"
+        R"("status":421,"code":"peer-port","retryable":false,"detail":"this is the peer port )"
+        R"((--peer-listen); clients must use the --listen port, 7400 by default"})";
     connection_->close_with_text(
         "HTTP/1.1 421 Misdirected Request\r\nContent-Type: application/problem+json\r\n"
         "Connection: close\r\nContent-Length: " +
         std::to_string(body.size()) + "\r\n\r\n" + body);
-    handshake_.complain(who_, "refused a connection", "it speaks HTTP, as a client does");
+    handshake_.complain(who_, log::peer_connection_rejected,
+                        "it sent an HTTP request to the peer port");
     gone();
 }
 
@@ -63,7 +63,7 @@ void AcceptedPeer::on_shaken(const std::string& trouble) {
         secure_since_ = std::chrono::steady_clock::now();
         return receive();
     }
-    handshake_.complain(who_, "a handshake of TLS failed", trouble);
+    handshake_.complain(who_, log::peer_tls_failed, trouble);
     connection_->close();
     gone();
 }
@@ -76,8 +76,8 @@ void AcceptedPeer::receive() {
                         .on_broken =
                             [self](const std::string& why) {
                                 if (self->connection_ && !self->connection_->has_said_hello) {
-                                    self->handshake_.complain(
-                                        self->who_, "a connection ended without a handshake", why);
+                                    self->handshake_.complain(self->who_,
+                                                              log::peer_handshake_missing, why);
                                 }
                                 self->gone();
                             }},
@@ -88,14 +88,14 @@ void AcceptedPeer::on_frame(const Frame& frame) {
     switch (frame.kind) {
         case FrameKind::hello:
             if (!connection_->has_said_hello) return on_hello(frame);
-            return refuse("a second hello");
+            return refuse("duplicate handshake message");
         case FrameKind::batch:
             if (member_) return on_batch(frame);
-            return refuse("a batch before the hello");
+            return refuse("message batch before the handshake");
         case FrameKind::farewell:
             break;  // Believed only where this member dialled, and knows whom.
         case FrameKind::refusal:
-            handshake_.complain(who_, "refused by a member", handshake_.explain(frame.payload));
+            handshake_.complain(who_, log::rejected_by_peer, handshake_.explain(frame.payload));
             break;
     }
     connection_->close();  // Else it would go on to tell of frames.
@@ -104,10 +104,10 @@ void AcceptedPeer::on_frame(const Frame& frame) {
 
 void AcceptedPeer::on_hello(const Frame& frame) {
     if (!secure_since_ && !options_.tls.allows_plain) {
-        return refuse("it speaks plain, and this member has --peer-tls require");
+        return refuse("it uses plaintext, but this member has --peer-tls require");
     }
     auto hello = proto::decode_hello(frame.payload);
-    if (hello.has_error()) return refuse("a malformed hello");
+    if (hello.has_error()) return refuse("malformed handshake message");
     if (handshake_.is_own(*hello)) {
         // The side that dialled knows whether that is worth a warning.
         handshake_.say_no(*connection_, {std::string(Handshake::dialled_itself)});
@@ -147,14 +147,14 @@ void AcceptedPeer::on_batch(const Frame& frame) {
     callbacks_.on_writes(hello_, batch->writes);
     for (const std::string_view bytes : batch->messages) {
         auto message = proto::decode_peer_message(bytes);
-        if (message.has_error()) return refuse("a malformed message");
+        if (message.has_error()) return refuse("malformed message");
         callbacks_.on_message(member_, std::move(*message));
         if (!connection_) return;  // Closed from within the callback.
     }
 }
 
 void AcceptedPeer::refuse(const proto::Refusal& refusal) {
-    handshake_.complain(who_, "refused a connection", refusal.reason);
+    handshake_.complain(who_, log::peer_connection_rejected, refusal.reason);
     if (connection_) handshake_.say_no(*connection_, refusal);
     gone();
 }

@@ -64,6 +64,8 @@ AddressBook::AddressBook(const persistence::Identity& self, GivenAddresses given
 
 // Lists stay in the options long after a move, so only what has changed since the last start
 // counts.
+// Unless --peer-advertise is given, the member uses its changed entry in --peer-addresses, or else
+// in --initial-cluster, or else its changed listener.
 Address AddressBook::find_own(const std::optional<Address>& named, const Address& first) const {
     if (given_.advertise) return *given_.advertise;
     const Note& lists = notes_.at(of_lists);

@@ -19,9 +19,9 @@ struct GivenAddresses {
     std::map<statemachine::MemberNumber, Address> founders{};
 };
 
-// Where members are now (docs/operating.md, "Moving members"). The replicated state has only where
-// they were when they came, or when an operator said so. A wrong address costs time and nothing
-// else, for the handshake shows who answers there. Pure; owned by the core thread.
+// Where members are now (docs/membership.md, "Move members to new addresses"). The replicated state
+// has only where they were when they came, or when an operator said so. A wrong address costs time
+// and nothing else, for the handshake shows who answers there. Pure; owned by the core thread.
 class AddressBook {
 public:
     using Number = statemachine::MemberNumber;
@@ -48,6 +48,7 @@ public:
     std::map<Number, Address> to_call_on(const statemachine::Globals& globals) const;
     // It has executed its own removal.
     void on_aware(Number member);
+    // Members keep dialling a removed member's last and recorded addresses for this long.
     static constexpr statemachine::DurationMs call_on_ms = 7LL * 24 * 3'600'000;
 
 private:

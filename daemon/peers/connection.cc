@@ -65,7 +65,7 @@ void Connection::break_if_stalled(std::chrono::milliseconds patience) {
         // What the kernel still holds would be old news when it arrives.
         boost::system::error_code ignored;
         self->socket_.set_option(boost::asio::socket_base::linger(true, 0), ignored);
-        self->broken("nothing gets through");
+        self->broken("the connection is stalled");
     });
 }
 

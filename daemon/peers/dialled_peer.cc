@@ -88,7 +88,7 @@ void DialledPeer::on_dialled(net::DialResult dialled) {
     }
     falls_back_ = false;
     const auto [kind, why] = dialled.error();
-    if (!retired_ && !why.empty()) handshake_.complain(who(), "cannot reach a member", why);
+    if (!retired_ && !why.empty()) handshake_.complain(who(), log::peer_unreachable, why);
     retry();
     const bool dead = kind == net::DialFailure::Kind::refused;
     if (dead && std::exchange(broke_at_, std::nullopt)) callbacks_.on_down(member_, true);
@@ -110,8 +110,10 @@ void DialledPeer::on_shaken(const std::string& trouble) {
     if (trouble.empty()) return say_hello();
     const bool has_hung_up = connection_->session()->trouble().empty();
     if (!retired_) {
-        handshake_.complain(who(), "a handshake of TLS failed",
-                            has_hung_up ? "it has ended, or has no --peer-cert" : trouble);
+        handshake_.complain(
+            who(), log::peer_tls_failed,
+            has_hung_up ? "it closed the connection; it may have stopped, or have no --peer-cert"
+                        : trouble);
     }
     on_broken(trouble, !has_hung_up);
 }
@@ -134,24 +136,24 @@ void DialledPeer::on_frame(const Frame& frame) {
     switch (frame.kind) {
         case FrameKind::farewell:
             if (!up_) return on_farewell(frame);
-            return refuse({"a farewell after the hello"});
+            return refuse({"unexpected shutdown notice after the handshake"});
         case FrameKind::refusal:
             // A newcomer often takes the address of the removed member that it calls on.
             if (!retired_ || frame.payload != Handshake::dialled_itself)
-                handshake_.complain(who(), "refused by a member",
+                handshake_.complain(who(), log::rejected_by_peer,
                                     handshake_.explain(frame.payload));
-            return on_broken("refused: " + std::string(frame.payload), true);
+            return on_broken("rejected: " + std::string(frame.payload), true);
         case FrameKind::hello:
             if (!connection_->has_said_hello) return on_hello(frame);
-            return refuse({"a second hello"});
+            return refuse({"duplicate handshake message"});
         case FrameKind::batch:
-            return refuse({"a batch on a connection that only the other uses"});
+            return refuse({"unexpected message batch on an outgoing connection"});
     }
 }
 
 void DialledPeer::on_hello(const Frame& frame) {
     const auto hello = proto::decode_hello(frame.payload);
-    if (hello.has_error()) return refuse({"a malformed hello"});
+    if (hello.has_error()) return refuse({"malformed handshake message"});
     handshake_.judge(*hello, connection_,
                      std::bind_front(&DialledPeer::on_verdict, shared_from_this(), *hello));
 }
@@ -160,7 +162,7 @@ void DialledPeer::on_verdict(const proto::Hello& hello,
                              const std::optional<proto::Refusal>& refusal) {
     if (refusal) return refuse(*refusal);
     if (hello.member != member_.number) {
-        return refuse({"member " + std::to_string(hello.member) + " answers there"});
+        return refuse({"member " + std::to_string(hello.member) + " is listening at that address"});
     }
     ++turn_;
     timer_.cancel();
@@ -171,13 +173,13 @@ void DialledPeer::on_verdict(const proto::Hello& hello,
     newest_level_ = proto::newest_level_in(hello.version);
     broke_at_.reset();
     up_since_ = std::chrono::steady_clock::now();
-    log::debug("connected to a member", {{"peer", who()}, {"boot", hello.boot}});
+    log::write(log::peer_link_opened, {{"peer", who()}, {"boot", hello.boot}});
     callbacks_.on_connected(member_, hello);
 }
 
 void DialledPeer::on_farewell(const Frame& frame) {
     const auto farewell = proto::decode_farewell(frame.payload);
-    if (farewell.has_error()) return refuse({"a malformed farewell"});
+    if (farewell.has_error()) return refuse({"malformed shutdown notice"});
     if (const auto reason = handshake_.refuse(farewell->hello, *connection_))
         return refuse(*reason);
     // Whoever has that address by now may know it as well.
@@ -191,7 +193,7 @@ void DialledPeer::on_broken(const std::string& why, bool was_refused) {
     const tls::Session* session = connection_ ? connection_->session() : nullptr;
     // In TLS 1.3 the other side judges the certificate after this one's handshake has ended.
     if (session != nullptr && session->was_refused()) {
-        handshake_.complain(who(), "a handshake of TLS failed", why);
+        handshake_.complain(who(), log::peer_tls_failed, why);
         was_refused = true;
     }
     if (connection_) std::exchange(connection_, nullptr)->close();
@@ -208,7 +210,7 @@ void DialledPeer::on_broken(const std::string& why, bool was_refused) {
     }
     if (retired_) return close();
 
-    log::debug("lost the connection to a member", {{"peer", who()}, {"reason", why}});
+    log::write(log::peer_link_closed, {{"peer", who()}, {"reason", why}});
     broke_at_ = at_;
     if (lived >= options_.stable_after) {
         backoff_.reset();
@@ -220,14 +222,15 @@ void DialledPeer::on_broken(const std::string& why, bool was_refused) {
 }
 
 void DialledPeer::refuse(const proto::Refusal& refusal) {
-    handshake_.complain(who(), "refused a member", refusal.reason);
+    handshake_.complain(who(), log::peer_rejected, refusal.reason);
     const auto connection = std::exchange(connection_, nullptr);
     handshake_.say_no(*connection, refusal);
-    on_broken("refused: " + refusal.reason, true);
+    on_broken("rejected: " + refusal.reason, true);
 }
 
 void DialledPeer::demand(statemachine::FormatLevel level) {
-    if (up_ && newest_level_ < level) on_broken("its program does not know the format level");
+    if (up_ && newest_level_ < level)
+        on_broken("its version does not support the cluster's format level");
 }
 
 void DialledPeer::review(std::optional<std::chrono::steady_clock::time_point> secure_back) {
@@ -238,7 +241,8 @@ void DialledPeer::review(std::optional<std::chrono::steady_clock::time_point> se
     const bool is_due = std::chrono::steady_clock::now() >= tls_due_at_;
     const bool has_new_files = tls_tried_with_.lock() != options_.tls.keyring->credentials();
     if (is_due) tls_pause_ = std::min(2 * tls_pause_, tls_pause_max);
-    if (is_due || has_new_files || secure_back > tls_tried_at_) on_broken("TLS is tried again");
+    if (is_due || has_new_files || secure_back > tls_tried_at_)
+        on_broken("reconnecting to try TLS again");
 }
 
 void DialledPeer::set_retired(bool retired) {
@@ -271,8 +275,8 @@ void DialledPeer::await(std::chrono::milliseconds delay, void (DialledPeer::*the
 }
 
 void DialledPeer::give_up_attempt() {
-    handshake_.complain(who(), "cannot reach a member", "no answer in time");
-    on_broken("no answer in time");
+    handshake_.complain(who(), log::peer_unreachable, "timed out");
+    on_broken("timed out");
 }
 
 void DialledPeer::close() {
@@ -293,8 +297,7 @@ bool DialledPeer::send(Urgency urgency, std::string_view message, std::optional<
         return true;
     }
     if (queue_.dropped() % 10'000 == 1) {
-        log::warning("messages to a member are dropped",
-                     {{"peer", who()}, {"dropped", queue_.dropped()}});
+        log::write(log::peer_messages_dropped, {{"peer", who()}, {"dropped", queue_.dropped()}});
     }
     return false;
 }

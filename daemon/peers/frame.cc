@@ -67,16 +67,16 @@ std::string batch_head(std::uint64_t writes) {
 }
 
 Result<Batch, FrameError> read_batch(std::string_view payload) {
-    if (payload.size() < batch_head_bytes) return FrameError{"a batch without its head"};
+    if (payload.size() < batch_head_bytes) return FrameError{"message batch without a header"};
     Batch batch{.writes = get32(payload.data()) | std::uint64_t{get32(payload.data() + 4)} << 32};
     payload.remove_prefix(batch_head_bytes);
-    if (payload.empty()) return FrameError{"a batch without messages"};
+    if (payload.empty()) return FrameError{"empty message batch"};
     while (!payload.empty()) {
-        if (payload.size() < 4) return FrameError{"a batch that ends within a message's length"};
+        if (payload.size() < 4) return FrameError{"message batch truncated inside a length field"};
         const std::size_t length = get32(payload.data());
         payload.remove_prefix(4);
-        if (length == 0) return FrameError{"an empty message in a batch"};
-        if (length > payload.size()) return FrameError{"a message that is longer than its batch"};
+        if (length == 0) return FrameError{"empty message in a batch"};
+        if (length > payload.size()) return FrameError{"message longer than its batch"};
         batch.messages.push_back(payload.substr(0, length));
         payload.remove_prefix(length);
     }
@@ -112,16 +112,16 @@ Result<std::optional<Frame>, FrameError> FrameDecoder::next() {
     const char* header = buffer_.data() + begin_;
     const std::size_t length = get32(header);
     const auto kind = static_cast<std::uint8_t>(header[4]);
-    if (!is_kind(kind)) return FrameError{"a frame of unknown kind " + std::to_string(kind)};
+    if (!is_kind(kind)) return FrameError{"unknown frame type " + std::to_string(kind)};
     if (length > payload_max_) {
-        return FrameError{"a frame of " + std::to_string(length) + " bytes where at most " +
-                          std::to_string(payload_max_) + " are allowed"};
+        return FrameError{"frame of " + std::to_string(length) + " bytes exceeds the limit of " +
+                          std::to_string(payload_max_) + " bytes"};
     }
     if (there < frame_header_bytes + length) return std::optional<Frame>{};
 
     const std::string_view payload(header + frame_header_bytes, length);
     if (get32(header + crc_at) != crc32c(payload, crc32c({header, crc_at}))) {
-        return FrameError{"a frame whose checksum is wrong"};
+        return FrameError{"frame checksum mismatch"};
     }
     begin_ += frame_header_bytes + length;
     return std::optional<Frame>{Frame{static_cast<FrameKind>(kind), payload}};

@@ -13,7 +13,7 @@ constexpr std::string_view founded_from = ", founded from ";
 
 proto::Refusal differs(const std::string& what, const std::string& theirs,
                        const std::string& ours) {
-    return {.reason = "its " + what + " is " + theirs + ", here it is " + ours};
+    return {.reason = "its " + what + " is " + theirs + ", but the local one is " + ours};
 }
 
 }  // namespace
@@ -41,7 +41,7 @@ std::optional<proto::Refusal> Handshake::doubt_certificate(paxos::MemberId membe
     const RecordedNames recorded = recorded_(member);
     const tls::Certificate& shown = *session->certificate();
     if (const std::string lack = recorded.lack_of(shown); !lack.empty()) {
-        return proto::Refusal{"its certificate, of " + shown.called() + ", " + lack};
+        return proto::Refusal{"its certificate for " + shown.called() + ' ' + lack};
     }
     if (!recorded.name.empty()) from.named_member = member;
     return std::nullopt;
@@ -51,10 +51,10 @@ std::optional<proto::Refusal> Handshake::refuse(const proto::Hello& hello, Conne
     if (auto doubt = doubt_certificate({hello.member}, from)) return doubt;
     // One that is merely behind is welcome.
     if (hello.format_level > statemachine::newest_level) {
-        return proto::Refusal{"its format level is " + std::to_string(hello.format_level) +
-                              ", and the program of member " + std::to_string(self_.member) +
-                              " knows level " + std::to_string(statemachine::newest_level) +
-                              ": start that member with a newer gaveld"};
+        return proto::Refusal{
+            "its format level is " + std::to_string(hello.format_level) + ", but member " +
+            std::to_string(self_.member) + " supports levels up to " +
+            std::to_string(statemachine::newest_level) + "; upgrade gaveld on that member"};
     }
     if (hello.cluster_id != self_.cluster_id) {
         return differs("cluster", hello.cluster_id,
@@ -64,8 +64,8 @@ std::optional<proto::Refusal> Handshake::refuse(const proto::Hello& hello, Conne
         return differs("alpha", std::to_string(hello.alpha), std::to_string(self_.alpha));
     }
     if (hello.member == self_.member) {
-        return proto::Refusal{"it calls itself member " + std::to_string(hello.member) +
-                              ", as this one does"};
+        return proto::Refusal{"it claims to be member " + std::to_string(hello.member) +
+                              ", which is the local member's ID"};
     }
     return admit_ ? admit_(hello) : std::nullopt;
 }
@@ -86,14 +86,14 @@ std::string Handshake::explain(std::string_view refusal) const {
     if (at == std::string_view::npos) return text;
     const std::string_view theirs = refusal.substr(at + founded_from.size());
     if (theirs == initial_cluster_)
-        return text + "; the lists agree, so --alpha or --cluster-token differs";
-    text += "; this member's directory was made with " + initial_cluster_;
+        return text + "; the initial members match, so --alpha or --cluster-token differs";
+    text += "; this member's data directory was created with " + initial_cluster_;
     if (!same_host(theirs, initial_cluster_)) return text;
     // Both sides log this, so it must not say "this member".
     return text +
-           "; they differ only in case, so an older gaveld made the directory with the capitals: "
-           "if the founder with the lower-case list has lost its directory, remove it and let it "
-           "join anew, empty";
+           "; the lists differ only in case, so an older gaveld created the directory with the "
+           "upper-case list. If the initial member with the lower-case list has lost its data "
+           "directory, remove it and rejoin it with an empty one";
 }
 
 void Handshake::say_no(Connection& connection, proto::Refusal refusal) const {
@@ -108,10 +108,10 @@ void Handshake::say_no(Connection& connection, proto::Refusal refusal) const {
     }
 }
 
-void Handshake::complain(const std::string& who, const std::string& what, const std::string& why) {
+void Handshake::complain(const std::string& who, const log::Event& event, const std::string& why) {
     if (complaints_.size() >= complaints_max) complaints_.clear();
-    if (complaints_.emplace(who, what + why).second) {
-        log::warning(what, {{"peer", who}, {"reason", why}});
+    if (complaints_.emplace(who, std::string(event.name) + why).second) {
+        log::write(event, {{"peer", who}, {"reason", why}});
     }
 }
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "daemon/log_events.h"
 #include "daemon/peers/connection.h"
 #include "daemon/peers/peers.h"
 #include "proto/peer_message.h"
@@ -58,7 +59,7 @@ public:
     void say_no(Connection& connection, proto::Refusal refusal) const;
 
     // Logs what stands between this member and another one, unless it said the same before.
-    void complain(const std::string& who, const std::string& what, const std::string& why);
+    void complain(const std::string& who, const log::Event& event, const std::string& why);
     // All is well with it now: what goes wrong later is news again.
     void forget_complaints(const std::string& who);
 

@@ -17,6 +17,7 @@ struct UrgencyOf {
     Urgency operator()(const paxos::LearnAnswer&) const { return Urgency::bulk; }
     Urgency operator()(const proto::Forward&) const { return Urgency::bulk; }
     Urgency operator()(const proto::MemberReport&) const { return Urgency::bulk; }
+    Urgency operator()(const proto::BootstrapBase&) const { return Urgency::bulk; }
     Urgency operator()(const proto::Condition&) const { return Urgency::bulk; }
     Urgency operator()(const proto::LeasesAsk&) const { return Urgency::bulk; }
     Urgency operator()(const proto::LeasesAnswer&) const { return Urgency::bulk; }

@@ -180,7 +180,7 @@ void Peers::Impl::accept(Listener& listener) {
                 return self.accept(listener);
             }
             // Out of descriptors, most likely: others may close some.
-            self.handshake_.complain("listener", "cannot accept a connection", error.message());
+            self.handshake_.complain("listener", log::peer_accept_failed, error.message());
             listener.pause.expires_after(accept_pause);
             listener.pause.async_wait([alive, &listener](boost::system::error_code) {
                 if (*alive != nullptr) (*alive)->accept(listener);
@@ -190,8 +190,8 @@ void Peers::Impl::accept(Listener& listener) {
 
 void Peers::Impl::take(tcp::socket socket) {
     if (strangers_.size() >= strangers_max) {
-        return handshake_.complain("listener", "refused a connection",
-                                   "too many have not said hello yet");
+        return handshake_.complain("listener", log::peer_connection_rejected,
+                                   "too many connections are waiting for their handshake");
     }
     const auto peer = std::make_shared<AcceptedPeer>(
         io_, options_, handshake_, callbacks_,
@@ -255,9 +255,9 @@ void Peers::Impl::complain_of_one_way_links() {
         if (!peer->connected() || peer->up_since() > long_ago || accepted_.contains(member) ||
             successors_.contains(member))
             continue;
-        handshake_.complain(peer->who(), "a member does not dial back",
-                            "it is told " + handshake_.self().peer_address +
-                                "; if this member is elsewhere, set --peer-advertise");
+        handshake_.complain(peer->who(), log::peer_one_way,
+                            "this member advertises " + handshake_.self().peer_address +
+                                "; if that address is wrong, set --peer-advertise");
     }
 }
 
@@ -315,7 +315,8 @@ bool Peers::Impl::send(paxos::MemberId to, const proto::PeerMessage& message, bo
     if (proto::level_of(message) > found->second->newest_level()) return false;
     turn_to(message);
     if (cargo_ && found->second->carries(*cargo_)) return false;
-    if (encoded_.empty()) encoded_ = proto::encode(message);
+    // Only an Accept keeps its encoding for the next receiver, and it has one form at all levels.
+    if (encoded_.empty()) encoded_ = proto::encode_for(found->second->newest_level(), message);
     return found->second->send(urgency(message), encoded_, cargo_, is_awaited);
 }
 

@@ -34,8 +34,9 @@ std::map<std::string, std::vector<std::string>> tokens_by_identity(
 std::string old_access_text(const statemachine::AccessBook& book) {
     if (!book.is_on()) return {};
     std::string text =
-        "Access as of that slot. What was taken away later lives again with --access keep.\n"
-        "With --access reset only the Unix socket gets in.\n";
+        "Access control at that slot is listed below. --access keep restores all of it, including "
+        "credentials\nthat were revoked later. After --access reset, only the Unix socket has "
+        "access.\n";
     auto tokens = tokens_by_identity(book);
     const auto listed = [](const char* what, const std::vector<std::string>& names) {
         return names.empty() ? std::string()
@@ -50,7 +51,7 @@ std::string old_access_text(const statemachine::AccessBook& book) {
         const auto rules =
             nlohmann::ordered_json::parse(document_of(*policy), nullptr, false)["rules"];
         text += "    - policy " + name + ": " +
-                (policy->is_operator ? "operator" : one_line(rules.dump())) + '\n';
+                (policy->is_operator ? "administrator" : one_line(rules.dump())) + '\n';
     }
     return text + '\n';
 }

@@ -48,8 +48,8 @@ extern "C" void end_for_a_damaged_file(int) {
 
 void watch_for_damage(const std::string& folder) {
     std::snprintf(last_line.data(), last_line.size(),
-                  "gaveld: recover: a page of %s cannot be read: its disk fails, or a file is "
-                  "damaged; leave that directory out\n",
+                  "gaveld: recover: cannot read a page of %s: the disk is failing or a file is "
+                  "corrupt; omit that directory\n",
                   one_line(folder).c_str());
     for (const int signal : {SIGBUS, SIGSEGV}) std::signal(signal, end_for_a_damaged_file);
 }
@@ -69,18 +69,19 @@ using Refusal = std::optional<std::string>;
 Refusal unfit_for_making(const RecoverOptions& options, const std::string& cluster,
                          const statemachine::Machine& state) {
     if (options.accept_loss != cluster) {
-        const std::string want = "--accept-loss " + cluster + ", once you have read what is lost";
-        if (!options.accept_loss) return "nothing was made: this needs " + want;
-        return "nothing was made: this is not cluster " + *options.accept_loss + "; it needs " +
-               want;
+        const std::string want =
+            "--accept-loss " + cluster + " to confirm the losses in the report";
+        if (!options.accept_loss) return "no cluster was created: add " + want;
+        return "no cluster was created: the data does not belong to cluster " +
+               *options.accept_loss + "; use " + want;
     }
     if (state.access()->is_on() && !options.keeps_access) {
-        return "nothing was made: this needs --access keep or --access reset, once you have read "
-               "who would get in";
+        return "no cluster was created: access control is enabled, so review the identities in the "
+               "report and add --access keep or --access reset";
     }
     if (!state.access()->is_on() && options.keeps_access == false) {
-        return "nothing was made: this state has no access control to reset; leave --access out, "
-               "and start the member with --require-access";
+        return "no cluster was created: access control is not enabled in this state, so there is "
+               "nothing to reset; omit --access and start the member with --require-access";
     }
     if (const auto error = persistence::unfit_for_state(*options.make_cluster)) return error->what;
     return std::nullopt;
@@ -93,13 +94,13 @@ Refusal unfit(const RecoverOptions& options, std::span<const Witness> witnesses,
         if (witness.is_too_new) return witness.trouble;
         if (!witness.trouble.empty()) {
             return witness.trouble +
-                   "; a new cluster is made only from directories that can be "
-                   "read: leave it out";
+                   "; omit this directory, because a new cluster can be created only from readable "
+                   "ones";
         }
     }
     if (recovery.could_go_on) {
-        return "no recovery is needed: these directories are those of a majority; start each with "
-               "its gaveld, and with --peer-addresses if they have moved";
+        return "no recovery is needed: these directories form a quorum; start gaveld on each, with "
+               "--peer-addresses if their addresses have changed";
     }
     return unfit_for_making(options, witnesses[recovery.best].identity.cluster_id, recovery.state);
 }
@@ -134,18 +135,18 @@ Refusal still_alive(const std::vector<statemachine::Member>& members,
     };
     for (const auto& member : members) add(parse_address(member.peer_address), names_of({member}));
     for (const auto& [member, address] : heard) add(address, "member " + std::to_string(member));
-    for (const auto& address : newcomers) add(parse_address(address), "one that was to be added");
+    for (const auto& address : newcomers) add(parse_address(address), "a joining member");
     Refusal unknown;
     for (const Knock& knock : knock_at(addresses, knock_patience)) {
         const std::string at = to_string(knock.at) + ", the address of " + whose.at(knock.at);
         if (knock.answered) {
-            return "the old cluster may be alive: somebody answers at " + at +
-                   "; stop it for good, or use --force if that is not a member";
+            return "the old cluster may still be running: a process responds at " + at +
+                   "; stop it permanently, or use --force if it is not a member";
         }
         if (!knock.is_unknown || unknown) continue;
-        unknown = "the old cluster may be alive: nobody could be asked at " + at + " (" +
-                  knock.said +
-                  "); mend the name, or use --force if that member is stopped for good";
+        unknown =
+            "the old cluster may still be running: cannot check " + at + " (" + knock.said +
+            "); fix the name resolution, or use --force if that member is permanently stopped";
     }
     return unknown;
 }
@@ -191,7 +192,7 @@ int print(const RecoverOptions& options, const Told& report) {
     const std::string text = options.json ? json_of(report) : text_of(report);
     std::fputs(text.c_str(), stdout);
     if (std::fflush(stdout) == 0) return 0;
-    const std::string made = report.made ? "; the new cluster was made all the same" : "";
+    const std::string made = report.made ? "; the new cluster was created nevertheless" : "";
     return refuse_recovery("cannot write to standard output" + made);
 }
 
@@ -203,7 +204,7 @@ int look_and_make(const RecoverOptions& options) {
     }
     // Any of them may be read again from here on.
     if (witnesses.size() > 1)
-        watch_for_damage("one of the directories (give each alone to find it)");
+        watch_for_damage("one of the directories (inspect each separately to find it)");
     cross_examine(witnesses);
     const auto recovery =
         recover_from(witnesses, options.fill_gaps, given_out(options), options.skipped_slots);
@@ -229,6 +230,7 @@ int look_and_make(const RecoverOptions& options) {
         } else {
             report.made = identity;
             report.made_in = *options.make_cluster;
+            report.keeps_access = options.keeps_access.value_or(true);
         }
     }
     const int printed = print(options, report);
@@ -245,7 +247,7 @@ int restore(const RecoverOptions& options) {
     if (!base) return refuse_recovery("no revisions are left for a new cluster");
     // The new state names one number beyond.
     if (globals.next_member >= std::numeric_limits<statemachine::MemberNumber>::max()) {
-        return refuse_recovery("no member numbers are left for a new cluster");
+        return refuse_recovery("no member IDs are left for a new cluster");
     }
     RestoreReport report{.file = *options.backup, .backup = *backup, .base = *base};
     if (!options.make_cluster) return print(options, report);
@@ -268,6 +270,7 @@ int restore(const RecoverOptions& options) {
         } else {
             report.made = identity;
             report.made_in = *options.make_cluster;
+            report.keeps_access = options.keeps_access.value_or(true);
         }
     }
     const int printed = print(options, report);

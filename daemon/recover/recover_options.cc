@@ -3,6 +3,7 @@
 
 #include "base/command_line.h"
 #include "daemon/bootstrap.h"
+#include "daemon/help_text.h"
 #include "daemon/recover/recover.h"
 #include "daemon/recover/recovery.h"
 #include "persistence/folder.h"
@@ -37,42 +38,90 @@ bool lies_within(const std::filesystem::path& inner, const std::filesystem::path
 std::optional<ConfigError> check(const RecoverOptions& options) {
     if (options.data_dirs.empty() != options.backup.has_value()) {
         return ConfigError{
-            "either --data-dir, once for each directory that is left, or --backup "
-            "(see gaveld recover --help)"};
+            "specify either --data-dir, once for each surviving directory, or --backup (see gaveld "
+            "recover --help)"};
     }
     if (options.backup && (options.fill_gaps || !options.skipped_slots.empty())) {
-        return ConfigError{"--fill-gaps and --skip-slots go with --data-dir: a backup has no log"};
+        return ConfigError{
+            "--fill-gaps and --skip-slots require --data-dir, because a backup has no log"};
     }
     if (options.data_dirs.size() > data_dirs_max) {
-        return ConfigError{"--data-dir: at most " + std::to_string(data_dirs_max) + " of them"};
+        return ConfigError{"--data-dir: at most " + std::to_string(data_dirs_max) +
+                           " directories are allowed"};
     }
     const bool nameless = std::ranges::any_of(options.data_dirs, &std::filesystem::path::empty);
     if (nameless || (options.make_cluster && options.make_cluster->empty())) {
-        return ConfigError{"a directory has no name"};
+        return ConfigError{"a directory path is empty"};
     }
     for (const auto& given : options.data_dirs) {
         if (options.make_cluster && lies_within(*options.make_cluster, given)) {
-            return ConfigError{"--make-cluster: that lies within " + given.string() +
-                               ", which must not change; name a directory beside it"};
+            return ConfigError{"--make-cluster: the directory is inside " + given.string() +
+                               ", which must not be modified; choose a directory outside it"};
         }
     }
     if (options.name && !is_member_name(*options.name)) {
         return ConfigError{"--name: '" + *options.name +
-                           "' is not right: 1 to 63 of a-z, 0-9 and '-'"};
+                           "' is invalid: expected 1 to 63 characters from a-z, 0-9 and '-'"};
     }
     if (options.make_cluster && !options.peer_address) {
         return ConfigError{
-            "--make-cluster needs --peer-address: where other members will reach the new one"};
+            "--make-cluster requires --peer-address, the address at which other members will reach "
+            "the new member"};
     }
     const bool for_making =
         options.peer_address || options.name || options.accept_loss || options.force;
     if (for_making && !options.make_cluster) {
         return ConfigError{
-            "--peer-address, --name, --accept-loss and --force go with --make-cluster"};
+            "--peer-address, --name, --accept-loss and --force require --make-cluster"};
     }
     if (options.keeps_access && !options.make_cluster)
-        return ConfigError{"--access goes with --make-cluster"};
+        return ConfigError{"--access requires --make-cluster"};
     return std::nullopt;
+}
+
+HelpGroup help_group(const CLI::App& app, std::string title,
+                     std::initializer_list<const char*> flags) {
+    HelpGroup group{.title = std::move(title)};
+    for (const char* flag : flags) {
+        const CLI::Option& option = *app.get_option(flag);
+        std::string term = flag;
+        if (!option.get_snames().empty()) term.insert(0, '-' + option.get_snames().front() + ", ");
+        if (option.get_items_expected_max() > 0) term += ' ' + option.get_type_name();
+        group.rows.push_back({term, option.get_description()});
+    }
+    return group;
+}
+
+std::string recover_help(const CLI::App& app) {
+    return R"(gaveld recover creates a new cluster from a backup, or from the surviving data directories after a
+permanent loss of quorum.
+
+Usage:
+  gaveld recover --data-dir DIR [--data-dir DIR ...] [OPTIONS]
+  gaveld recover --backup FILE [OPTIONS]
+
+Without --make-cluster, it only reports what would be kept and what would be lost. It never modifies
+its input. Stop all old members first. Options are read only from the command line.
+See docs/backup.md and docs/recovery.md for the procedures.
+)" +
+           render_help(
+               {help_group(app, "Input", {"--data-dir", "--backup", "--fill-gaps", "--skip-slots"}),
+                help_group(app, "New cluster",
+                           {"--make-cluster", "--peer-address", "--accept-loss", "--access",
+                            "--name", "--above", "--force"}),
+                help_group(app, "General", {"--output", "--help"})}) +
+           R"(
+Examples:
+  # Inspect a backup. The report shows the cluster ID for --accept-loss.
+  gaveld recover --backup gavel.backup
+
+  # Restore it, with its identities, access tokens and policies.
+  gaveld recover --backup gavel.backup --make-cluster restored \
+      --peer-address 10.0.0.1:7500 --accept-loss CLUSTER --access keep
+
+  # Inspect the data directories of two surviving members.
+  gaveld recover --data-dir n1 --data-dir n2
+)";
 }
 
 }  // namespace
@@ -86,61 +135,73 @@ Result<RecoverOptions, ConfigError> parse_recover_options(std::span<const std::s
         return text;
     };
     Texts texts;
-    CLI::App app(
-        "gaveld recover: what surviving data directories know when a majority is lost for good, "
-        "and a new\ncluster made from them. Looks only, unless --make-cluster is given; the given "
-        "directories never\nchange. Step by step: docs/recovery.md");
-    app.get_formatter()->column_width(44);
+    CLI::App app;
+    app.set_help_flag("-h,--help", "Print the help, then exit.");
     app.add_option("--data-dir", texts.data_dirs,
-                   "a surviving data directory, of a gaveld that is stopped; once for each")
+                   "Data directory of a stopped, surviving member. Repeat the option for each "
+                   "directory, up to 32.")
         ->type_name("DIR")
         ->allow_extra_args(false);
     app.add_option("--backup", texts.backup,
-                   "a file of gavel backup, instead of directories: when none is left")
+                   "File created by gavel backup. Use it instead of --data-dir when no data "
+                   "directory survives.")
         ->type_name("FILE");
-    app.add_option("-o,--output", texts.output, "text or json [text]")->type_name("FORMAT");
+    app.add_option("-o,--output", texts.output,
+                   "Format of the report: text or json. Default: text.")
+        ->type_name("FORMAT");
     app.add_option("--make-cluster", texts.make_cluster,
-                   "make a new cluster of one member, in this directory, which must be empty")
+                   "Create a new single-member cluster in this directory, which must be empty or "
+                   "not exist. Requires --peer-address and --accept-loss.")
         ->type_name("DIR");
     app.add_option("--peer-address", texts.peer_address,
-                   "where other members will reach the new one")
+                   "Address at which other members will reach the new member.")
         ->type_name("HOST:PORT");
-    app.add_option("--name", texts.name, "the new member's name [as in the best directory]")
+    app.add_option("--name", texts.name,
+                   "Name of the new member. Default: the name in the most recent data directory, "
+                   "or in the backup.")
         ->type_name("NAME");
     app.add_option("--accept-loss", texts.accept_loss,
-                   "what is said to be lost may be lost, in this cluster")
+                   "Confirm the losses that the report lists. The value is the ID of the old "
+                   "cluster, as shown in the report.")
         ->type_name("CLUSTER");
     app.add_option("--above", options.above,
-                   "begin above this revision, too: one that the new cluster, or another one made "
-                   "from the same directories, is known to have given out")
+                   "Start revisions and fencing tokens above this number. Use it if the old "
+                   "cluster, or another cluster recovered from the same data, issued a higher "
+                   "revision than the report shows.")
         ->type_name("REVISION")
         ->transform(as_decimal)
-        ->check(CLI::Range(std::uint64_t{0}, revision_max));
+        ->check(CLI::Range(std::uint64_t{0}, revision_max).description(""));
     app.add_flag("--fill-gaps", options.fill_gaps,
-                 "execute accepted commands also behind slots of which nothing is known");
+                 "Also execute accepted commands that follow slots with unknown content. Requires "
+                 "--data-dir.");
     app.add_option("--skip-slots", texts.skip_slots,
-                   "skip these slots if their commands cannot be decoded, as members do")
+                   "Skip these slots if their commands cannot be decoded, like gaveld "
+                   "--skip-slots. Requires --data-dir.")
         ->type_name("N,…");
     app.add_option(
            "--access", texts.access,
-           "keep identities, tokens and policies, or reset them so that only the socket gets in")
+           "Required if access control was enabled. keep restores the identities, access tokens "
+           "and policies; reset removes them, so that only the Unix socket has access.")
         ->type_name("keep|reset");
     app.add_flag("--force", options.force,
-                 "though somebody answers at an old member's address, or its name is unknown");
+                 "Create the cluster even if a process responds at an old member's address, or the "
+                 "address cannot be resolved. If the old cluster is still running, two clusters "
+                 "will grant the same locks.");
     try {
         parse_command_line(app, arguments);
     } catch (const CLI::CallForHelp&) {
-        options.print = app.help("gaveld recover");
+        options.print = recover_help(app);
         return options;
     } catch (const CLI::ParseError& error) {
         return ConfigError{std::string(error.what()) + " (see gaveld recover --help)"};
     }
     if (texts.output != "text" && texts.output != "json") {
-        return ConfigError{"-o: '" + texts.output + "' is not right: text or json"};
+        return ConfigError{"-o: '" + texts.output + "' is invalid: expected text or json"};
     }
     if (app.count("--access") > 0) {
         if (texts.access != "keep" && texts.access != "reset") {
-            return ConfigError{"--access: '" + texts.access + "' is not right: keep or reset"};
+            return ConfigError{"--access: '" + texts.access +
+                               "' is invalid: expected keep or reset"};
         }
         options.keeps_access = texts.access == "keep";
     }
@@ -156,13 +217,14 @@ Result<RecoverOptions, ConfigError> parse_recover_options(std::span<const std::s
         const auto error = check_peer_address(*address, "--peer-address");
         if (error) return *error;
         if (is_wildcard(*address))
-            return ConfigError{"--peer-address: nobody can dial " + to_string(*address)};
+            return ConfigError{"--peer-address: members cannot connect to the wildcard address " +
+                               to_string(*address)};
         options.peer_address = *address;
     }
     const auto skipped = parse_slots(texts.skip_slots);
     if (!skipped) {
         return ConfigError{"--skip-slots: '" + texts.skip_slots +
-                           "' is not right: numbers of slots, with commas between, at most " +
+                           "' is invalid: expected comma-separated slot numbers, at most " +
                            std::to_string(skipped_slots_max)};
     }
     options.skipped_slots = *skipped;

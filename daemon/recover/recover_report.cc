@@ -50,7 +50,7 @@ std::string line(const char* name, const std::string& what) {
 
 std::string epoch_text(const Epoch& epoch) {
     std::string text = "epoch " + std::to_string(epoch.number) + ", from slot " +
-                       std::to_string(epoch.first_slot) + " on:";
+                       std::to_string(epoch.first_slot) + ":";
     for (const Member& member : epoch.members) {
         text += (&member == &epoch.members.front() ? " " : ", ") + std::to_string(member.id) +
                 " (" + member.name + " at " + member.peer_address +
@@ -64,15 +64,14 @@ std::string state_text(const Witness& witness) {
         return line("state", "unreadable: " + witness.state_trouble);
     std::string text =
         line("state", "slot " + std::to_string(witness.applied().number) + ", hash " +
-                          hex(witness.hash) + ", last command of " + time_of(witness.globals));
+                          hex(witness.hash) + ", last command at " + time_of(witness.globals));
     if (witness.survivor && witness.survivor->has_gone_back()) {
-        text +=
-            line("damaged", witness.has_log()
-                                ? "a newer file of the state; the log stands in for it"
-                                : "a newer file of the state; only the files before it are used");
+        text += line("corrupt", witness.has_log()
+                                    ? "a newer state file; the log is replayed instead"
+                                    : "a newer state file; only the older files are used");
     }
     if (witness.globals.founded_at != 0) {
-        text += line("founded", api::format_time(witness.globals.founded_at));
+        text += line("created", api::format_time(witness.globals.founded_at));
     }
     for (const Epoch& epoch : witness.globals.epochs) text += line("members", epoch_text(epoch));
     return text;
@@ -87,34 +86,34 @@ std::string log_text(const Witness& witness) {
         line("promised", "ballot " + std::to_string(ballot.number()) + " (round " +
                              std::to_string(ballot.round) + " of member " +
                              std::to_string(ballot.member.number) + ")") +
-        line("chosen", "known up to slot " + std::to_string(durable.chosen_prefix.number)) +
+        line("committed", "up to slot " + std::to_string(durable.chosen_prefix.number)) +
         line("accepted", accepted > durable.chosen_prefix
                              ? "up to slot " + std::to_string(accepted.number) +
-                                   ", above what is known to be chosen"
-                             : "nothing above what is known to be chosen") +
-        line("log", "cut up to slot " + std::to_string(durable.cut.number));
+                                   ", not yet known to be committed"
+                             : "nothing after the last committed slot") +
+        line("log", "truncated up to slot " + std::to_string(durable.cut.number));
     if (!durable.faulty.empty()) {
-        text +=
-            line("damaged", counted(durable.faulty.size(), "place") + " in the log, from slot " +
-                                std::to_string(durable.faulty.begin()->number) + " on");
+        text += line("corrupt", counted(durable.faulty.size(), "slot") +
+                                    " in the log, starting at slot " +
+                                    std::to_string(durable.faulty.begin()->number) + "");
     }
     return text;
 }
 
 std::string starts_text(const Witness& witness) {
     if (witness.can_start()) return line("can start", "yes");
-    std::string why = "a part of it is unreadable";
+    std::string why = "part of the directory is unreadable";
     if (!witness.contradiction.empty()) why = witness.contradiction + "; it counts as lost";
     if (witness.log.marks.retired) {
         why = "it was removed from its cluster at slot " +
               std::to_string(witness.log.marks.retired->number);
     }
     if (witness.log.marks.set_back) {
-        why = "it was set back in time, and lacks some of what the member accepted";
+        why = "it is an outdated copy and lacks commands that the member accepted";
     }
     if (witness.log.marks.diverged) {
-        why = "its state was not that of the others at slot " +
-              std::to_string(witness.log.marks.diverged->number) + "; it is not gone on from";
+        why = "its state differed from that of the other members at slot " +
+              std::to_string(witness.log.marks.diverged->number) + "; that state is not used";
     }
     return line("can start", "no: " + why);
 }
@@ -143,9 +142,9 @@ std::string choices_text(const Dispute& dispute) {
     for (const auto& choice : dispute.choices) {
         text += text.empty() ? "Either" : "Or";
         for (const Witness* each : choice.directories)
-            text += " --data-dir " + one_line(each->folder.string());
+            text += " --data-dir " + shell_word(each->folder.string());
         text += " --above " + std::to_string(choice.above) + "\n" + line("keeps", choice.keeps) +
-                line("gives up", choice.gives_up) + "\n";
+                line("loses", choice.gives_up) + "\n";
     }
     return text;
 }
@@ -155,54 +154,46 @@ std::string verdict_text(const Report& report, const Recovery& recovery) {
         const std::string skipping =
             recovery.skipped.empty() ? ""
                                      : " and --skip-slots=" + daemon::to_string(recovery.skipped);
-        return "No recovery is needed: these members are a majority. Start each with its own "
+        return "No recovery is needed: these members form a quorum. Start each with its own data "
                "directory" +
                skipping + ".\n";
     }
-    const std::string missing =
-        "Not here, or not able to start: " + one_line(names_of(recovery.lost)) +
-        ".\nIf they are lost for good, a";
-    std::string text = "A majority is missing. " + missing;
+    const std::string missing = "Missing or unable to start: " + one_line(names_of(recovery.lost)) +
+                                ".\nContinue only if they are permanently lost.\n";
+    std::string text = "These members do not form a quorum. " + missing;
     if (recovery.stuck_at) {
-        text = "These members are a majority, but would not get past slot " +
-               std::to_string(recovery.stuck_at->number) + ", which too few of them can read.\n" +
-               (recovery.lost.empty() ? "A" : missing);
+        text = "These members form a quorum, but cannot get past slot " +
+               std::to_string(recovery.stuck_at->number) +
+               ", because too few of them can read it.\n" + (recovery.lost.empty() ? "" : missing);
     }
     if (recovery.has_unknown_copy) {
-        text = "Do not start these members: one of the directories is an older copy.\nA";
+        text = "Do not start these members: one of the directories is an outdated copy.\n";
     }
     const auto& best = report.witnesses[recovery.best];
-    return text +
-           " new cluster is made by adding\n\n    --make-cluster "
-           "DIRECTORY --peer-address HOST:PORT --accept-loss " +
-           best.identity.cluster_id + "\n";
+    return text + how_to_create(best.identity.cluster_id, *recovery.state.access());
 }
 
 std::string made_text(const Report& report, const Recovery& recovery) {
     const auto& made = *report.made;
-    const std::string folder = one_line(report.made_in.string());
-    std::string text = "Made " + folder + ": member " + std::to_string(made.member) + " (" +
-                       made.name + "), alone in cluster " + made.cluster_id + ", at format level " +
-                       std::to_string(made.format_level) +
-                       ".\nEvery revision and token that it gives out is above " +
-                       std::to_string(recovery.base) + ".\n\nWhat to do next\n";
+    std::string text = created_text(report.made_in, made, recovery.base);
     const auto ttl = longest_ttl(recovery.state);
     if (ttl > 0) {
-        text += "    - Wait until " + duration_text(ttl) +
-                " have passed since the old cluster answered last. That is the longest TTL\n"
-                "      that is known: whoever was granted a lock by those who are lost counts on "
-                "it that long.\n      What was held as far as is known is kept from others by "
-                "itself.\n";
+        text +=
+            "    - Wait until " + duration_text(ttl) +
+            " have passed since the old cluster last responded. This is the longest known TTL,\n   "
+            "   and a client may rely for that long on a lock that the lost members granted.\n     "
+            " Locks that are known to have been held are protected automatically.\n";
     } else {
         text +=
-            "    - Wait until the longest TTL that anybody uses has passed since the old cluster "
-            "answered\n      last. No TTL is known, but those who are lost may have granted "
+            "    - Wait until the longest TTL that any client uses has passed since the old "
+            "cluster last\n      responded. No TTL is known, but the lost members may have granted "
             "locks.\n";
     }
-    text += how_to_start(folder, made) +
-            "    - Let others join it, each with an empty directory (gaveld --join).\n"
-            "    - Start none of the old members again. Keep their directories until all is "
-            "well.\n";
+    text += how_to_start(report.made_in, made,
+                         recovered_access(*recovery.state.access(), report.keeps_access)) +
+            "    - Add the other members with gaveld --join, each with an empty data directory.\n  "
+            "  - Never start the old members again. Keep their directories until you have verified "
+            "the\n      new cluster.\n";
     return text;
 }
 
@@ -299,13 +290,6 @@ json part_json(const Recovery& recovery, const Report& report) {
 
 }  // namespace
 
-std::string how_to_start(const std::string& folder, const persistence::Identity& made) {
-    const auto address = parse_address(made.peer_address);
-    const bool is_open = address && !is_loopback(*address);
-    return "    - Start it:\n      gaveld --data-dir " + folder + " --peer-listen " +
-           made.peer_address + " --listen HOST:PORT" + (is_open ? " --insecure-listen\n" : "\n");
-}
-
 std::string names_of(const std::vector<Member>& members) {
     std::string text;
     for (const Member& member : members) {
@@ -327,8 +311,8 @@ std::string keys_kept(const statemachine::Machine& state) {
 std::string sessions_left_behind(const statemachine::Machine& state) {
     const auto left = statemachine::left_behind(state);
     return counted(left.sessions, "session") + ", " + counted(left.locks, "held lock") + ", " +
-           counted(left.places, "place") + " in queues, " + counted(left.keys, "ephemeral key") +
-           ": every session lapses, and no token that was given out before is live again";
+           counted(left.places, "lock waiter") + ", " + counted(left.keys, "ephemeral key") +
+           ": all sessions expire, and all earlier fencing tokens become invalid";
 }
 
 Balance balance_of(const Recovery& recovery) {
@@ -337,68 +321,66 @@ Balance balance_of(const Recovery& recovery) {
     Balance balance;
     auto& [kept, lost] = balance;
     kept.push_back("every command up to slot " + std::to_string(carried.sure.number) +
-                   ", all of which are known to be chosen");
+                   ", all known to be committed");
     if (carried.unsure > 0) {
-        kept.push_back(counted(carried.unsure, "command") + " in " +
-                       slots(carried.sure.next(), carried.last) +
-                       ", accepted but not known to be chosen: clients may have been told that "
-                       "they are done. One that was answered outcome-unknown is done now");
+        kept.push_back(
+            counted(carried.unsure, "command") + " in " + slots(carried.sure.next(), carried.last) +
+            ", accepted but not known to be committed: clients may have received a success "
+            "response. A request that failed with outcome-unknown now takes effect");
     }
     if (!recovery.not_skipped.empty()) {
         kept.push_back(commands_in(recovery.not_skipped) +
-                       ", though --skip-slots says so: only what cannot be decoded is skipped");
+                       ", despite --skip-slots: only commands that cannot be decoded are skipped");
     }
     kept.push_back(keys_kept(state));
 
     if (recovery.nothing_chosen_is_lost) {
         lost.emplace_back(
-            "nothing that was acknowledged: every majority has one of these directories in it");
+            "no acknowledged command: every quorum includes one of these directories");
         if (!recovery.unused_copies.empty())
-            lost.back() += ", unless an older copy ran as a member";
+            lost.back() += ", unless an outdated copy ran as a member";
     } else if (!recovery.lost.empty()) {
-        lost.push_back("what only " + names_of(recovery.lost) + " knew: commands after slot " +
-                       std::to_string(carried.last.number) +
-                       " that were acknowledged. Nothing here tells how many; the last one that "
-                       "is known is of " +
+        lost.push_back("data known only to " + names_of(recovery.lost) +
+                       ": acknowledged commands after slot " + std::to_string(carried.last.number) +
+                       ". Their number is unknown; the last known command was at " +
                        time_of(state.globals()));
     }
     if (recovery.has_unknown_copy) {
-        lost.push_back("what one of these members has forgotten: slot " +
+        lost.push_back("data missing from one of these members: slot " +
                        std::to_string(carried.sure.number) +
-                       " was chosen, but too few directories have it, so one is an older copy. "
-                       "Later commands may have been acknowledged");
+                       " was committed, but too few directories have it, so one is an outdated "
+                       "copy. Later commands may have been acknowledged");
     }
     for (const auto& copy : recovery.unused_copies) {
-        lost.push_back("what the older copy " + copy.string() +
-                       " acknowledged if it was ever started: nothing is taken from it");
+        lost.push_back("any commands that the outdated copy " + copy.string() +
+                       " acknowledged, if it was ever started: its data is not used");
     }
     if (!recovery.skipped.empty()) {
         lost.push_back(commands_in(recovery.skipped) +
-                       ", which this version cannot decode: skipped, as --skip-slots says");
+                       ", which this version cannot decode: skipped because of --skip-slots");
     }
     lost.push_back(sessions_left_behind(state));
     if (carried.known_chosen > carried.last) {
         lost.push_back(slots(carried.last.next(), carried.known_chosen) +
-                       ": they were chosen, but no directory has all of them");
+                       ": committed, but no directory has all of them");
     }
     if (!carried.left.empty()) {
         lost.push_back(
             counted(carried.left.size(), "command") + " in " +
-            slots(carried.left.front(), carried.left.back()) + ": of slot " +
-            std::to_string(carried.last.next().number) +
-            " before them nothing certain is known. With --fill-gaps they are executed all the "
-            "same, if fewer slots than alpha are missing");
+            slots(carried.left.front(), carried.left.back()) +
+            ": the content of the preceding slot " + std::to_string(carried.last.next().number) +
+            " is unknown. --fill-gaps executes them anyway, if fewer than alpha slots are missing");
     }
     if (carried.filled > 0) {
         lost.push_back(counted(carried.filled, "slot") +
-                       " of which nothing is known, and which something follows: left empty");
+                       " with unknown content before later commands: left empty");
     }
     if (!carried.damaged.empty()) {
-        lost.push_back(counted(carried.damaged.size(), "place") +
-                       " in the logs that cannot be read, from slot " +
+        lost.push_back(counted(carried.damaged.size(), "unreadable slot") +
+                       " in the logs, starting at slot " +
                        std::to_string(carried.damaged.begin()->number) +
-                       " on: they may have been chosen. Without their directory what others have "
-                       "there would be taken for it, and might not be it");
+                       ": the commands may have been committed. If you omit that directory, the "
+                       "other directories' values for those slots are used, and they may be wrong");
     }
     return balance;
 }
@@ -410,8 +392,9 @@ std::string text_of(const Report& report) {
     if (!report.recovery) return text;
     const Recovery& recovery = *report.recovery;
     const Balance balance = balance_of(recovery);
-    text += "The best is " + one_line(report.witnesses[recovery.best].folder.string()) +
-            ". With what the logs have beyond its state it leads to slot " +
+    text += "The most recent state is in " +
+            one_line(report.witnesses[recovery.best].folder.string()) +
+            ". Replaying the logs advances it to slot " +
             std::to_string(recovery.carried.last.number) + ".\n\n";
     text += sentences("Kept", balance.kept) + sentences("Lost", balance.lost) + "\n";
     text += old_access_text(*recovery.state.access());

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "daemon/recover/next_steps.h"
 #include "daemon/recover/recovery.h"
 #include "persistence/identity.h"
 
@@ -23,9 +24,6 @@ Balance balance_of(const Recovery& recovery);
 std::string keys_kept(const statemachine::Machine& state);
 std::string sessions_left_behind(const statemachine::Machine& state);
 
-// The advice to start a member that was made, with its command.
-std::string how_to_start(const std::string& folder, const persistence::Identity& made);
-
 // 1 (n1), 2 (n2)
 std::string names_of(const std::vector<statemachine::Member>& members);
 // Of the sessions that the state has; 0: there is none.
@@ -37,6 +35,7 @@ struct Report {
     // What was made, and where; none: nothing.
     std::optional<persistence::Identity> made{};
     std::filesystem::path made_in{};
+    bool keeps_access = true;
 };
 std::string text_of(const Report& report);
 std::string json_of(const Report& report);

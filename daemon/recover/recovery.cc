@@ -33,9 +33,9 @@ Result<Loaded, ConfigError> load(const std::filesystem::path& folder, const Surv
         survivor.load_state([&](statemachine::Row row) { loaded.machine.load(std::move(row)); });
     if (!state) return ConfigError{state.error().what};
     if (state->globals && !loaded.machine.finish_load(*state->globals)) {
-        return ConfigError{folder.string() +
-                           ": the state on disk is not the one that was written (its hash or its "
-                           "epochs are wrong)"};
+        return ConfigError{
+            folder.string() +
+            ": the state on disk is corrupt: its hash or its membership epochs are invalid"};
     }
     loaded.state = std::move(*state);
     return loaded;
@@ -52,9 +52,8 @@ std::optional<ConfigError> misfit(std::span<const Witness> witnesses) {
         const auto [equal, alone] = states.emplace(witness.applied(), &witness);
         if (!alone && equal->second->hash != witness.hash) {
             return ConfigError{equal->second->folder.string() + " and " + witness.folder.string() +
-                               " hold different states of slot " + shown(witness.applied()) +
-                               ": find out which is right, and give " +
-                               "that one without the other"};
+                               " have different states at slot " + shown(witness.applied()) +
+                               "; determine which is correct and " + "omit the other"};
         }
     }
     return std::nullopt;
@@ -255,6 +254,7 @@ Witness examine(const std::filesystem::path& folder) {
     if (!survivor) {
         witness.trouble = survivor.error().what;
         witness.is_too_new = survivor.error().is_too_new;
+        witness.is_in_use = survivor.error().is_in_use;
         return witness;
     }
     witness.survivor = std::move(*survivor);
@@ -300,10 +300,10 @@ Result<Recovery, ConfigError> recover_from(std::span<const Witness> witnesses, b
     if (const auto error = misfit(witnesses)) return *error;
     const auto best = best_of(witnesses);
     for (const Witness& witness : witnesses) {
-        if (!best && witness.trouble.find("in use by a gaveld") != std::string::npos)
-            return ConfigError{witness.folder.string() + " is in use by a gaveld: stop that first"};
+        if (!best && witness.is_in_use)
+            return ConfigError{witness.folder.string() + " is in use by a gaveld; stop it first"};
     }
-    if (!best) return ConfigError{"none of the directories has a state that can be read"};
+    if (!best) return ConfigError{"none of the directories has a readable state"};
     const Witness& chosen = witnesses[*best];
 
     std::vector<paxos::Durable> logs;
@@ -320,8 +320,8 @@ Result<Recovery, ConfigError> recover_from(std::span<const Witness> witnesses, b
     const core::CarriedOver& carried = recovery.carried;
     if (const auto slot =
             carried.contradiction ? carried.contradiction : chosen_differently(witnesses)) {
-        return ConfigError{"the directories say that different values were chosen in slot " +
-                           shown(*slot) + ": find out which is right, and leave the others out"};
+        return ConfigError{"the directories disagree on the command committed in slot " +
+                           shown(*slot) + "; determine which is correct and omit the others"};
     }
     if (const auto error = skip(recovery, named)) return *error;
     execute(recovery);
@@ -334,7 +334,7 @@ Result<Recovery, ConfigError> recover_from(std::span<const Witness> witnesses, b
     const auto base = first_revision_beyond(std::max(carried.highest, Slot{above}));
     const auto number = unused_number(witnesses, recovery.state);
     if (!base) return ConfigError{"no revisions are left for a new cluster"};
-    if (!number) return ConfigError{"no member numbers are left for a new cluster"};
+    if (!number) return ConfigError{"no member IDs are left for a new cluster"};
     recovery.base = *base;
     recovery.next_member = *number;
     judge_majorities(witnesses, recovery);

@@ -23,6 +23,7 @@ struct Witness {
     std::filesystem::path folder{};
     std::string trouble{};  // Why nothing of it can be read. Empty: some can.
     bool is_too_new{};      // That is the trouble, so it may be the best of all.
+    bool is_in_use{};       // The trouble is that a gaveld has it open.
     std::optional<persistence::Survivor> survivor{};
     persistence::Identity identity{};
 

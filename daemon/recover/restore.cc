@@ -24,54 +24,49 @@ std::string members_of(const statemachine::Machine& state) {
 }
 
 std::string advice(const RestoreReport& report) {
-    return "A new cluster is made from it by adding\n\n    --make-cluster DIRECTORY --peer-address "
-           "HOST:PORT --accept-loss " +
-           report.backup.header.cluster_id +
-           "\n\nand --above REVISION, if a revision or token above " + std::to_string(report.base) +
-           " was ever given out.\n";
+    return how_to_create(report.backup.header.cluster_id, *report.backup.state.access()) +
+           "\nAlso add --above REVISION if a revision or fencing token above " +
+           std::to_string(report.base) + " was ever issued.\n";
 }
 
 std::string restored_text(const RestoreReport& report) {
     const auto& made = *report.made;
-    const std::string folder = one_line(report.made_in.string());
-    std::string text = "Made " + folder + ": member " + std::to_string(made.member) + " (" +
-                       made.name + "), alone in cluster " + made.cluster_id + ", at format level " +
-                       std::to_string(made.format_level) +
-                       ".\nEvery revision and token that it gives out is above " +
-                       std::to_string(report.base) + ".\n\nWhat to do next\n";
+    std::string text = created_text(report.made_in, made, report.base);
     // The backup knows nothing of sessions that were made after it.
     const auto ttl = longest_ttl(report.backup.state);
     text +=
-        "    - Wait until the longest TTL that anybody uses has passed since the old cluster "
-        "answered\n      last: whoever was granted a lock after the backup counts on it that "
-        "long. ";
-    text += ttl > 0 ? "The longest\n      in the backup is " +
+        "    - Wait until the longest TTL that any client uses has passed since the old cluster "
+        "last\n      responded. A client may rely for that long on a lock granted after the "
+        "backup.\n      ";
+    text += ttl > 0 ? "The longest TTL in the backup is " +
                           api::format_duration(std::chrono::milliseconds(ttl)) + ".\n"
-                    : "The\n      backup has no session with a TTL.\n";
-    return text + how_to_start(folder, made) +
-           "    - Let others join it, each with an empty directory (gaveld --join).\n"
-           "    - Start none of the old members again.\n";
+                    : "The backup has no session with a TTL.\n";
+    return text +
+           how_to_start(report.made_in, made,
+                        recovered_access(*report.backup.state.access(), report.keeps_access)) +
+           "    - Add the other members with gaveld --join, each with an empty data directory.\n   "
+           " - Never start the old members again.\n";
 }
 
 }  // namespace
 
 std::string text_of(const RestoreReport& report) {
-    const auto& [file, backup, base, made, made_in] = report;
+    const auto& [file, backup, base, made, made_in, keeps_access] = report;
     const auto& state = backup.state;
-    std::string text = one_line(file.string()) + "\n    made by    member " +
+    std::string text = one_line(file.string()) + "\n    taken by   member " +
                        std::to_string(backup.header.member) + " (" + backup.header.name +
                        ")\n    cluster    " + backup.header.cluster_id + ", alpha " +
                        std::to_string(backup.header.alpha) + "\n    digest     " +
                        hex(backup.digest) + "\n    state      slot " +
                        std::to_string(state.applied()) + ", hash " + hex(backup.hash) +
-                       ", last command of " + time_of_state(state) + "\n    members    " +
+                       ", last command at " + time_of_state(state) + "\n    members    " +
                        one_line(members_of(state)) + "\n\nKept\n    - " + keys_kept(state) +
                        "\nLost\n    - every command after slot " + std::to_string(state.applied()) +
                        ", acknowledged or not\n    - " + sessions_left_behind(state) + "\n";
     if (backup.without_rules) {
         text +=
-            "    - all schemas and quotas: the early version that made this backup left them out. "
-            "Set them again\n";
+            "    - all schemas and quotas: the version that wrote this backup did not include "
+            "them. Set them again\n";
     }
     text += "\n" + old_access_text(*state.access());
     return text + (made ? restored_text(report) : advice(report));

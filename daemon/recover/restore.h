@@ -5,6 +5,7 @@
 #include <string>
 
 #include "daemon/node/backup.h"
+#include "daemon/recover/next_steps.h"
 #include "persistence/identity.h"
 
 // What `gaveld recover --backup` says of a backup, and of what it made from one: to people, and to
@@ -17,6 +18,7 @@ struct RestoreReport {
     statemachine::Revision base{};                // Where a new cluster begins.
     std::optional<persistence::Identity> made{};  // None: nothing.
     std::filesystem::path made_in{};
+    bool keeps_access = true;
 };
 std::string text_of(const RestoreReport& report);
 std::string json_of(const RestoreReport& report);

@@ -82,7 +82,8 @@ bool exposes(const Witness& one, const Witness& copy) {
 std::string contradiction_of(const Witness& witness, std::span<const Witness> all) {
     const MemberNumber member = witness.identity.member;
     const std::string who = "member " + std::to_string(member);
-    if (witness.log.ends_before_state) return "its log is an older copy: it ends before its state";
+    if (witness.log.ends_before_state)
+        return "its log is an outdated copy that ends before its state";
     bool is_vouched_for = false;
     for (const Witness& other : all) {
         if (&other == &witness || !other.trouble.empty() ||
@@ -90,16 +91,18 @@ std::string contradiction_of(const Witness& witness, std::span<const Witness> al
             continue;
         }
         if (heard_more_of(other, witness) || is_older_self(witness, other)) {
-            return "it is an older copy: " + other.folder.string() + " has heard more of " + who;
+            return "it is an outdated copy: " + other.folder.string() +
+                   " has seen later activity of " + who;
         }
         if (never_took_part(other)) continue;  // It may have met nothing but its like.
         if (differ_on(other, witness, member)) {
-            return other.folder.string() + " knows " + who + " by another directory";
+            return other.folder.string() + " has recorded " + who +
+                   " with a different data directory";
         }
         is_vouched_for = is_vouched_for || vouches_for(other, witness);
     }
     if (is_vouched_for || !never_took_part(witness)) return "";
-    return "it is empty, and no directory that took part knows it as that of " + who;
+    return "it is empty, and no directory that took part in the cluster recognises it as " + who;
 }
 
 paxos::Slot highest_of(const Party& party) {
@@ -123,13 +126,14 @@ std::string holdings_of(const Party& party) {
     const Witness& best = **std::ranges::max_element(party, {}, &Witness::applied);
     if (!best.state_trouble.empty()) {
         return "a log up to slot " + std::to_string(highest_of(party).number) +
-               ", of use only beside another directory's state";
+               ", usable only with the state of another directory";
     }
     const std::string commands =
         "the commands up to slot " + std::to_string(reach_of(party).number);
-    if (best.globals.founded_at == 0) return commands + " of a cluster whose founding is not known";
-    return commands + " of the cluster founded " + api::format_time(best.globals.founded_at) +
-           ", whose state is of " + api::format_time(best.globals.time);
+    if (best.globals.founded_at == 0)
+        return commands + " of a cluster with an unknown creation time";
+    return commands + " of the cluster created at " + api::format_time(best.globals.founded_at) +
+           ", with a state from " + api::format_time(best.globals.time);
 }
 
 std::vector<Party> parties_among(const Party& all,
@@ -150,8 +154,9 @@ std::optional<Dispute> dispute_of_foundings(const Party& all) {
         return !are_founded_apart(one, other);
     });
     if (parties.size() < 2) return std::nullopt;
-    Dispute dispute{.what = "the directories are of " + std::to_string(parties.size()) +
-                            " clusters that were founded from the same list: give those of one"};
+    Dispute dispute{.what = "the directories belong to " + std::to_string(parties.size()) +
+                            " clusters that were bootstrapped with the same initial members; "
+                            "specify the directories of only one"};
     for (const Party& party : parties) {
         Dispute::Choice choice{.directories = party, .keeps = holdings_of(party)};
         for (const Party& other : parties) {
@@ -168,9 +173,10 @@ Dispute::Choice choice_without(const Party& all, const Party& left_out) {
     Dispute::Choice choice{.directories = all, .above = highest_of(left_out).number};
     for (const Witness* each : left_out) {
         std::erase(choice.directories, each);
-        choice.gives_up += (choice.gives_up.empty() ? "what only " : "; what only ") +
-                           each->folder.string() + " knows, which has commands up to slot " +
-                           std::to_string(each->highest_accepted().number);
+        choice.gives_up +=
+            (choice.gives_up.empty() ? "data found only in " : "; data found only in ") +
+            each->folder.string() + ", which has commands up to slot " +
+            std::to_string(each->highest_accepted().number);
     }
     choice.keeps = holdings_of(choice.directories);
     return choice;
@@ -202,8 +208,8 @@ std::optional<Dispute> dispute_of_copies(const Party& all) {
         });
         if (same == all.end()) continue;
         return Dispute{.what = (*one)->folder.string() + " and " + (*same)->folder.string() +
-                               " are both of member " + std::to_string(member) +
-                               ": give one of them",
+                               " both belong to member " + std::to_string(member) +
+                               "; specify only one of them",
                        .choices = choices_between(*one, *same, all)};
     }
     return std::nullopt;
@@ -246,13 +252,16 @@ bool are_twins(const Witness& one, const Witness& other) {
 std::string why_histories_differ(const Witness& first, const Witness& second, paxos::Slot reach) {
     if (exposes(second, first)) {
         if (has_run_again(first, second))
-            return "the first is an older copy that was started again";
+            return "the first is an outdated copy that was started again";
         if (first.highest_accepted() > std::min(reach, second.highest_accepted())) {
-            return "the first is an older copy, and yet goes further";
+            return "the first is an outdated copy, but has later commands";
         }
     }
-    if (are_twins(first, second)) return "one is a copy of the other, and both have run since";
-    return met_twins(first, second) ? "one has met a member, the other a copy of it" : "";
+    if (are_twins(first, second))
+        return "one is a copy of the other, and both have run since it was copied";
+    return met_twins(first, second)
+               ? "one has connected to a member, and the other to a copy of that member"
+               : "";
 }
 
 // Hashes by slot. After a crash the last acknowledged write may stand there only as accepted.
@@ -301,8 +310,8 @@ std::optional<Dispute> dispute_of_histories(const Party& all) {
             const std::string why = why_histories_differ(*first, *second, reach);
             if (why.empty()) continue;
             return Dispute{.what = first->folder.string() + " and " + second->folder.string() +
-                                   " may hold different histories: " + why +
-                                   "; give the directories of one",
+                                   " may have different histories: " + why +
+                                   "; specify the directories of only one",
                            .choices = histories_among(all)};
         }
     }
@@ -329,8 +338,9 @@ std::optional<Dispute> dispute_among(std::span<const Witness> witnesses) {
     }
     for (const Witness* witness : heard) {
         if (witness->identity.cluster_id == heard.front()->identity.cluster_id) continue;
-        return Dispute{.what = heard.front()->folder.string() + " and " + witness->folder.string() +
-                               " belong to different clusters: give those of one"};
+        return Dispute{.what =
+                           heard.front()->folder.string() + " and " + witness->folder.string() +
+                           " belong to different clusters; specify the directories of only one"};
     }
     std::erase_if(heard, [](const Witness* witness) { return never_took_part(*witness); });
     if (auto dispute = dispute_of_foundings(heard)) return dispute;

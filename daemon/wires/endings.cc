@@ -4,6 +4,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "api/durations.h"
 
@@ -18,10 +19,13 @@ std::string text_of_date(tls::Date date) {
     return api::format_time(std::chrono::milliseconds(date.time_since_epoch()).count());
 }
 
-std::optional<std::string> fault_of_dates(tls::Validity validity, tls::Date now) {
-    if (now > validity.ends) return "has expired on " + text_of_date(validity.ends);
-    if (now < validity.begins) return "is not valid before " + text_of_date(validity.begins);
-    if (is_near_its_end(validity, now)) return "ends on " + text_of_date(validity.ends);
+std::optional<Alarm> alarm_of_dates(tls::Validity validity, tls::Date now) {
+    const auto at = [](AlarmCode code, tls::Date date) {
+        return make_alarm(code, {{"time", text_of_date(date)}});
+    };
+    if (now > validity.ends) return at(AlarmCode::certificate_expired, validity.ends);
+    if (now < validity.begins) return at(AlarmCode::certificate_not_yet_valid, validity.begins);
+    if (is_near_its_end(validity, now)) return at(AlarmCode::certificate_expiring, validity.ends);
     return std::nullopt;
 }
 
@@ -34,10 +38,10 @@ void add_file(const tls::File& file, std::vector<tls::Certificate> certificates,
     status.certificates.push_back(
         {file.option, file.path, first.subject(), first.validity().ends, is_due});
     for (int alarms = 0; const tls::Certificate& each : certificates) {
-        const auto fault = fault_of_dates(each.validity(), now);
-        if (!fault) continue;
-        status.alarms.push_back("the certificate " + each.subject() + " in " + place_of(file) +
-                                ' ' + *fault);
+        auto alarm = alarm_of_dates(each.validity(), now);
+        if (!alarm) continue;
+        alarm->values.insert({{"subject", each.subject()}, {"file", place_of(file)}});
+        status.alarms.push_back(*std::move(alarm));
         if (++alarms == alarms_of_a_file_max) return;
     }
 }
@@ -58,7 +62,7 @@ void add_endings(const tls::Credentials& credentials, tls::Date now, api::TlsSta
         if (list.due().value_or(now) < now) overdue.insert(list.origin);
     }
     for (const std::string& file : overdue) {
-        status.alarms.push_back("a revocation list in " + file + " is overdue; it stays in force");
+        status.alarms.push_back(make_alarm(AlarmCode::crl_overdue, {{"file", file}}));
     }
 }
 

@@ -88,11 +88,13 @@ std::optional<ConfigError> lets_clients_pass_for_members(const Ports& next) {
         return std::nullopt;
     }
     return ConfigError{
-        "--peer-ca trusts a CA of --tls-client-ca, so a client could pass for a member: list the "
-        "members' certificates in --peer-names, or give members a CA of their own"};
+        "--peer-ca and --tls-client-ca share a CA, so a client could impersonate a member; list "
+        "the names of the members' certificates in --peer-names, or use a separate CA for members"};
 }
 
 // The others have the same CAs as a rule, and would refuse this member.
+// A start accepts an expired certificate, which the other members then reject. A reload keeps the
+// old certificate if the new one is expired or revoked.
 std::optional<ConfigError> passes_for_no_member(const Ports& next, const Ports& before) {
     if (!next.peers) return std::nullopt;
     const tls::Setup& setup = next.peers->setup;
@@ -106,8 +108,9 @@ std::optional<ConfigError> passes_for_no_member(const Ports& next, const Ports& 
         return trouble_with(setup.certificate,
                             what + " (--peer-ca " + setup.authorities.path + ')');
     }
-    return trouble_with(setup.certificate, setup.rules.names.empty() ? what + " (--tls-client-ca)"
-                                                                     : "has none of --peer-names");
+    return trouble_with(setup.certificate, setup.rules.names.empty()
+                                               ? what + " (--tls-client-ca)"
+                                               : "has none of the names in --peer-names");
 }
 
 std::optional<ConfigError> brings_a_forged_list(const Ports& next, const Ports& before) {
@@ -125,7 +128,7 @@ std::optional<ConfigError> brings_a_forged_list(const Ports& next, const Ports& 
             };
             if (!list.is_signed_by_any(signers) && std::ranges::any_of(authorities, is_deceived)) {
                 return ConfigError{list.origin +
-                                   " holds a revocation list that its CA has not signed"};
+                                   " contains a revocation list that is not signed by its CA"};
             }
         }
     }

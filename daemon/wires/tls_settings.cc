@@ -17,18 +17,17 @@ using Port = PortTls TlsSettings::*;
 
 constexpr std::chrono::hours grace_max{30 * 24};
 
-Setting mode_setting(std::string name, const std::string& of_whom, Port port) {
+Setting mode_setting(std::string name, const std::string& help, Port port) {
     return {.name = std::move(name),
             .type = "off|prefer|require",
-            .help = "TLS " + of_whom + "; prefer also serves plain (default: require, if there " +
-                    "is a certificate)",
+            .help = help,
             .set = [port](Options& options, const std::string& text) -> Wrong {
                 for (const TlsMode mode : {TlsMode::off, TlsMode::prefer, TlsMode::require}) {
                     if (text != to_string(mode)) continue;
                     (options.tls.*port).given_mode = mode;
                     return std::nullopt;
                 }
-                return "off, prefer or require";
+                return "expected off, prefer or require";
             },
             .show =
                 [port](const Options& options) {
@@ -45,9 +44,9 @@ Setting file_setting(const std::string& name, const std::string& help, Field fie
             .help = help,
             .set = [field](Options& options, const std::string& text) -> Wrong {
                 // An empty path, as of a variable that is not set, would switch a check off.
-                if (text.empty() || text.find('\0') != std::string::npos) return "a path";
-                if (tls::holds_pem(text)) return "a file, not its content";
-                if (!valid_utf8(text)) return "a path in UTF-8, for it is told in JSON";
+                if (text.empty() || text.find('\0') != std::string::npos) return "expected a path";
+                if (tls::holds_pem(text)) return "expected the path of a file, not its content";
+                if (!valid_utf8(text)) return "expected a path in UTF-8";
                 field(options.tls) = text;
                 return std::nullopt;
             },
@@ -61,7 +60,7 @@ Setting port_file(const std::string& name, const std::string& help, Port port,
 }
 
 Wrong set_tls_client(Options& options, const std::string& text) {
-    if (text != "optional" && text != "required") return "optional or required";
+    if (text != "optional" && text != "required") return "expected optional or required";
     options.tls.given_needs_certificate = text == "required";
     return std::nullopt;
 }
@@ -75,14 +74,14 @@ Wrong set_peer_names(Options& options, const std::string& text) {
     options.tls.peer_names = entries_of(text);
     const auto& names = options.tls.peer_names;
     if (names.empty() || std::ranges::find(names, "") != names.end()) {
-        return "names in certificates, with commas between";
+        return "expected comma-separated certificate names";
     }
     return std::nullopt;
 }
 
 Wrong set_peer_grace(Options& options, const std::string& text) {
     const auto grace = api::parse_duration(text);
-    if (!grace || *grace > grace_max) return "a duration from 0s to 720h, as 72h";
+    if (!grace || *grace > grace_max) return "expected a duration from 0s to 720h, such as 72h";
     options.tls.peer_grace = *grace;
     return std::nullopt;
 }
@@ -105,15 +104,15 @@ std::optional<ConfigError> unmet_need(const TlsSettings& tls, bool joins_by_tls)
     const bool has_peer_rules = !tls.peer_names.empty() || tls.peer_grace.count() > 0;
     for (const auto& [is_unmet, words] : {
              Need{lacks_certificate(tls.clients, has_client_rules),
-                  "--tls-cert: needed for TLS with clients"},
+                  "--tls-cert is required for TLS with clients"},
              Need{clients_on && has_client_rules && tls.clients.authorities.empty(),
-                  "--tls-client-ca: needed for --tls-client and --tls-client-crl"},
+                  "--tls-client-ca is required for --tls-client and --tls-client-crl"},
              Need{lacks_certificate(tls.peers, has_peer_rules),
-                  "--peer-cert: needed for TLS between members"},
+                  "--peer-cert is required for TLS between members"},
              Need{tls.peers.mode() != TlsMode::off && tls.peers.authorities.empty(),
-                  "--peer-ca: needed, for members check each other's certificates"},
+                  "--peer-ca is required, because members verify each other's certificates"},
              Need{!tls.join_authorities.empty() && !joins_by_tls,
-                  "--join-ca: only for --join https://…"},
+                  "--join-ca requires --join https://…"},
          }) {
         if (is_unmet) return ConfigError{words};
     }
@@ -121,8 +120,9 @@ std::optional<ConfigError> unmet_need(const TlsSettings& tls, bool joins_by_tls)
 }
 
 ConfigError open_to_all(const std::string& flag, const Address& address, const std::string& lack) {
-    return {flag + ": others can reach " + to_string(address) + " and " + lack +
-            ": add --insecure-listen if the network is trusted"};
+    return {flag + ": other hosts can reach " + to_string(address) + ", and " + lack +
+            "; secure the listener (docs/security.md), or add --insecure-listen if the network is "
+            "trusted"};
 }
 
 }  // namespace
@@ -131,31 +131,63 @@ std::vector<Setting> tls_settings() {
     constexpr Port clients = &TlsSettings::clients;
     constexpr Port peers = &TlsSettings::peers;
     return {
-        mode_setting("tls", "with clients", clients),
-        port_file("tls-cert", "the certificate that clients are shown, with its chain", clients,
-                  &PortTls::certificate),
-        port_file("tls-key", "its key (default: in that file)", clients, &PortTls::key),
-        port_file("tls-client-ca", "the CAs of clients' certificates", clients,
-                  &PortTls::authorities),
-        port_file("tls-client-crl", "their revocation lists", clients, &PortTls::revocations),
+        mode_setting("tls",
+                     "TLS mode for client connections. prefer accepts both TLS and plaintext. "
+                     "Default: require if --tls-cert is set, otherwise off.",
+                     clients),
+        port_file(
+            "tls-cert",
+            "PEM file with the certificate presented to clients, followed by its intermediate CAs.",
+            clients, &PortTls::certificate),
+        port_file("tls-key",
+                  "PEM file with the private key for --tls-cert. Default: the file of --tls-cert.",
+                  clients, &PortTls::key),
+        port_file("tls-client-ca",
+                  "PEM file with the CAs that verify client certificates (mTLS). Default: client "
+                  "certificates are not requested.",
+                  clients, &PortTls::authorities),
+        port_file(
+            "tls-client-crl",
+            "PEM file with revocation lists for client certificates. Requires --tls-client-ca.",
+            clients, &PortTls::revocations),
         {"tls-client", "optional|required",
-         "whether a client needs a certificate (default: required, with --tls-client-ca)",
+         "Whether clients must present a certificate. Use optional for clients that have only an "
+         "access token. Default: required if --tls-client-ca is set.",
          set_tls_client, show_tls_client},
-        mode_setting("peer-tls", "between members", peers),
-        port_file("peer-cert", "the certificate that members are shown, with its chain", peers,
-                  &PortTls::certificate),
-        port_file("peer-key", "its key (default: in that file)", peers, &PortTls::key),
-        port_file("peer-ca", "the CAs of members' certificates", peers, &PortTls::authorities),
-        port_file("peer-crl", "their revocation lists", peers, &PortTls::revocations),
-        {"peer-names", "NAME,…", "the members' certificates, if --peer-ca signs others, too",
+        mode_setting("peer-tls",
+                     "TLS mode for connections between members. prefer accepts both TLS and "
+                     "plaintext. Default: require if --peer-cert is set, "
+                     "otherwise off.",
+                     peers),
+        port_file("peer-cert",
+                  "PEM file with the certificate presented to other members, followed by its "
+                  "intermediate CAs.",
+                  peers, &PortTls::certificate),
+        port_file(
+            "peer-key",
+            "PEM file with the private key for --peer-cert. Default: the file of --peer-cert.",
+            peers, &PortTls::key),
+        port_file("peer-ca",
+                  "PEM file with the CAs that verify the certificates of other members. Required "
+                  "for TLS between members.",
+                  peers, &PortTls::authorities),
+        port_file("peer-crl", "PEM file with revocation lists for the certificates of members.",
+                  peers, &PortTls::revocations),
+        {"peer-names", "NAME,…",
+         "Certificate names that are accepted as members. Set it if --peer-ca also signs other "
+         "certificates. Default: any name.",
          set_peer_names, [](const Options& o) { return joined(o.tls.peer_names); }},
-        {"peer-cert-grace", "D", "how long a member's expired certificate still counts",
+        {"peer-cert-grace", "DURATION",
+         "Time for which a member's expired certificate is still accepted, up to 720h. Default: "
+         "0s.",
          set_peer_grace,
          [](const Options& o) {
              return o.tls.peer_grace.count() == 0 ? "" : api::format_duration(o.tls.peer_grace);
          }},
         file_setting(
-            "join-ca", "the CAs of --join https://… (default: --peer-ca, else the system's)",
+            "join-ca",
+            "PEM file with the CAs that verify the servers of --join https://…. Default: "
+            "--peer-ca, otherwise the system's CAs.",
             [](auto& tls) -> auto& { return tls.join_authorities; }),
     };
 }
@@ -165,7 +197,7 @@ Result<void, ConfigError> check_tls(const Options& options) {
     if (auto unmet = unmet_need(tls, options.joins_by_tls)) return *std::move(unmet);
     if (options.insecure_listen) return {};
     const auto lack_of = [](const PortTls& port) {
-        return port.mode() == TlsMode::off ? "there is no TLS" : "it also serves plain";
+        return port.mode() == TlsMode::off ? "TLS is off" : "plaintext connections are accepted";
     };
     for (const auto& [flag, address] : {std::pair("--listen", std::optional(options.listen)),
                                         std::pair("--consul-listen", options.consul_listen)}) {

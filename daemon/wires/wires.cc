@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "daemon/alarm_log.h"
 #include "daemon/log.h"
 #include "daemon/wires/endings.h"
 #include "daemon/wires/objections.h"
@@ -17,9 +18,7 @@ namespace {
 constexpr std::size_t authorities_shown_max = 16;
 constexpr std::chrono::seconds look_interval{5};      // At the dates.
 constexpr std::chrono::seconds warning_interval{10};  // Anybody can make a handshake fail.
-constexpr const char* words_for_restart =
-    "a change of --tls, --tls-client or --peer-tls, or a --tls-client-ca that comes or goes, needs "
-    "a restart";
+
 constexpr auto undated = tls::Trust::Dates::are_ignored;
 
 tls::Setup setup_for_clients(const TlsSettings& settings) {
@@ -54,11 +53,11 @@ std::vector<api::TlsStatus::Authority> authorities_of(const tls::Credentials& cr
     return shown;
 }
 
-std::string alarm_of_plain(const std::string& option, const std::vector<std::string>& plain) {
+Alarm alarm_of_plain(const std::string& option, const std::vector<std::string>& plain) {
     std::string who;
     for (const std::string& each : plain) who += (who.empty() ? "" : ", ") + each;
-    return option + " is prefer, so plain connections are served: " +
-           (who.empty() ? "nobody uses one" : "of " + who);
+    if (who.empty()) return make_alarm(AlarmCode::plaintext_allowed, {{"option", option}});
+    return make_alarm(AlarmCode::plaintext_in_use, {{"option", option}, {"sources", who}});
 }
 
 bool has_same_parts(const PortTls& before, const PortTls& after) {
@@ -140,7 +139,7 @@ std::optional<ConfigError> Wires::veto_for_clients(const tls::Credentials& crede
     if (!before.validity().covers(tls::date_now())) return std::nullopt;
     const std::string& host = settings_.advertised_host;
     if (before.names_host(host) && !chain.front().names_host(host)) {
-        return trouble_with(file, "does not name " + host + ", the host of --advertise");
+        return trouble_with(file, "does not name " + host + ", the host in --advertise");
     }
     // Nothing tells which CAs the clients trust, unless this is the member's one certificate.
     if (!next.peers || file.path != next.peers->setup.certificate.path) return std::nullopt;
@@ -172,7 +171,11 @@ void Wires::add_faults_of_own(api::TlsStatus& status) {
     const auto peers = peers_->credentials();
     const auto verdict = peers_->judge(peers->proof->chain, undated);
     const std::string fault = verdict ? lack_of_own(*peers) : verdict.error().what;
-    if (!fault.empty()) status.alarms.push_back(trouble_with(peers->setup.certificate, fault).what);
+    if (!fault.empty()) {
+        status.alarms.push_back(
+            make_alarm(AlarmCode::peer_certificate_invalid,
+                       {{"reason", peers->setup.certificate.path + ' ' + fault}}));
+    }
     for (auto& authority : status.peers.authorities) {
         if (verdict && authority.sha256 == verdict->sha256()) {
             authority.used_by = {peers->proof->chain.front().called()};
@@ -218,22 +221,25 @@ void Wires::renew(tls::Keyring::When when) {
     for (const auto& [port, keyring] : {std::pair("peers", peers_), {"clients", clients_}}) {
         if (!keyring) continue;
         if (keyring->renew(when)) {
-            log::info("certificates are renewed", {{"port", port}});
+            log::write(log::certificates_reloaded, {{"port", port}});
             is_due = true;
         }
         troubles += keyring->trouble();
     }
     if (std::exchange(troubles_, troubles) != troubles || is_due) look_at_files();
 
-    std::set<std::string> alarms;
+    std::vector<Alarm> alarms;
     {
         const std::lock_guard lock(mutex_);
-        alarms.insert(of_files_.alarms.begin(), of_files_.alarms.end());
+        alarms = of_files_.alarms;
     }
-    for (const std::string& alarm : alarms) {
-        if (!logged_alarms_.contains(alarm)) log::warning("TLS needs care", {{"alarm", alarm}});
+    std::vector<Alarm> logged = std::exchange(logged_alarms_, alarms);
+    for (const Alarm& alarm : logged) {
+        if (std::ranges::count(alarms, alarm) == 0) log_alarm_cleared(alarm);
     }
-    logged_alarms_ = std::move(alarms);
+    for (const Alarm& alarm : alarms) {
+        if (std::ranges::count(logged, alarm) == 0) log_alarm_raised(logged.emplace_back(alarm));
+    }
 }
 
 void Wires::look_at_files() {
@@ -249,15 +255,15 @@ void Wires::look_at_files() {
         port->authorities = authorities_of(*credentials);
         add_endings(*credentials, tls::date_now(), status);
         if (const std::string trouble = keyring->trouble(); !trouble.empty()) {
-            status.alarms.push_back("a changed file of TLS is not in force: " + trouble);
+            status.alarms.push_back(
+                make_alarm(AlarmCode::tls_reload_failed, {{"reason", trouble}}));
         }
     }
     if (peers_) add_faults_of_own(status);
     for (const std::string& file : files_with_stray_lists(in_force())) {
-        status.alarms.push_back("a revocation list in " + file +
-                                " is signed by no CA in the CA files");
+        status.alarms.push_back(make_alarm(AlarmCode::crl_untrusted, {{"file", file}}));
     }
-    if (awaits_restart_) status.alarms.emplace_back(words_for_restart);
+    if (awaits_restart_) status.alarms.push_back(make_alarm(AlarmCode::tls_restart_required));
     const std::lock_guard lock(mutex_);
     of_files_ = std::move(status);
 }
@@ -290,8 +296,8 @@ void Wires::on_failed_handshake(const std::string& address, const std::string& w
     const std::lock_guard lock(mutex_);
     const bool warns = now >= warns_from_;
     if (warns) warns_from_ = now + warning_interval;
-    (warns ? log::warning : log::debug)("a client's handshake failed",
-                                        {{"address", address}, {"reason", why}});
+    log::write_at(warns ? log::Level::warning : log::Level::debug, log::client_tls_failed,
+                  {{"address", address}, {"reason", why}});
 }
 
 std::optional<ConfigError> check_own_certificate(const TlsSettings& settings,

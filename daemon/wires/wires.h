@@ -55,7 +55,7 @@ private:
     const std::chrono::steady_clock::time_point began_at_ = std::chrono::steady_clock::now();
     std::shared_ptr<tls::Keyring> peers_{};
     std::shared_ptr<tls::Keyring> clients_{};
-    std::set<std::string> logged_alarms_{};
+    std::vector<Alarm> logged_alarms_{};
     std::chrono::steady_clock::time_point looked_at_{};
     std::string troubles_{};  // Of the keyrings and the member's own names, at that look.
     bool awaits_restart_{};

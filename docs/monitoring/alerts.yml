@@ -8,33 +8,40 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No member of {{ $labels.job }} is ready."
-          description: "Run gavel doctor. Start members that are down. If a majority is lost for good, follow recovery.md."
+          description: "Run gavel doctor. Start members that are down. If the quorum is permanently lost, follow recovery.md."
       - alert: GavelMemberDown
         expr: up{job=~"gavel.*"} == 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} does not answer."
-          description: "Start it, or mend the network to it. If its disk is lost, replace it: membership.md."
+          summary: "{{ $labels.instance }} is unreachable."
+          description: "Start it, or fix the network. If its disk is lost, replace it as membership.md describes."
       - alert: GavelMemberNotReady
         expr: gavel_ready == 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} runs, and is not ready."
+          summary: "{{ $labels.instance }} is running but not ready."
           description: "Its /readyz and its log say why."
       - alert: GavelAlarm
-        expr: gavel_alarms > 0
+        expr: gavel_alarm{severity!="critical"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has raised an alarm."
-          description: "gavel doctor names it, and operating.md says what to do."
+          summary: "{{ $labels.instance }} has raised the alarm {{ $labels.code }}."
+          description: "Run gavel doctor, or look up {{ $labels.code }} in the alarm reference."
+      - alert: GavelCriticalAlarm
+        expr: gavel_alarm{severity="critical"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has raised the critical alarm {{ $labels.code }}."
+          description: "Run gavel doctor, or look up {{ $labels.code }} in the alarm reference."
       - alert: GavelElectsOften
         expr: sum by (job) (increase(gavel_elections_total[10m])) > 8
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }} has many elections."
+          summary: "{{ $labels.job }} has frequent leader elections."
           description: "Look for a slow disk, a busy machine, or a network that loses packets."
       - alert: GavelRequestsFail
         expr: >
@@ -52,14 +59,14 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} takes more than half a second for one request in a hundred."
-          description: "Waits for locks do not count. Look at the disks of the members."
+          summary: "{{ $labels.instance }} has a p99 latency above 500 ms."
+          description: "Waits for locks are excluded. Check the members' disks."
       - alert: GavelVolumeWillFill
         expr: predict_linear(gavel_volume_free_bytes[1h], 6 * 3600) < 2 * gavel_state_bytes
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: "The volume of {{ $labels.instance }} will lack room within six hours."
+          summary: "The volume of {{ $labels.instance }} will run out of disk space within six hours."
           description: "Delete keys, remove other files or enlarge the volume."
       - alert: GavelStateFillsMemory
         expr: gavel_state_memory_bytes > 0.8 * gavel_state_memory_bytes_max
@@ -67,7 +74,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The state has used 80 % of the memory that {{ $labels.instance }} has for it."
-          description: "At 100 % the cluster rejects new keys and locks. Delete keys, or raise the memory limit: operating.md."
+          description: "At 100 % the cluster rejects new keys and locks. Delete keys, or raise the memory limit; see hardware.md."
       # The second condition excludes a large machine that still has enough memory free.
       - alert: GavelMemoryIsLow
         expr: >
@@ -77,20 +84,20 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is close to a memory limit."
-          description: "Raise the limit, or stop other processes that share it: operating.md."
+          description: "Raise the limit, or stop other processes that share it; see hardware.md."
       # The second condition spares certificates that live for only a day, and are renewed in time.
       - alert: GavelCertificateEnds
         expr: gavel_certificate_expires_seconds < 24 * 3600 and gavel_certificate_renewal_due == 1
         labels: {severity: critical}
         annotations:
-          summary: "The certificate of {{ $labels.option }} at {{ $labels.instance }} ends within a day."
-          description: "Renew it: security.md."
+          summary: "The certificate of {{ $labels.option }} at {{ $labels.instance }} expires within a day."
+          description: "Renew it as security.md describes."
       - alert: GavelRestartsOften
         expr: changes(process_start_time_seconds{job=~"gavel.*"}[15m]) > 3
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} starts again and again."
-          description: "Its log says why it ends."
+          summary: "{{ $labels.instance }} restarts repeatedly."
+          description: "Its log says why it exits."
       - alert: GavelRunsOutOfFiles
         expr: process_open_fds{job=~"gavel.*"} > 0.8 * process_max_fds
         for: 5m
@@ -102,7 +109,7 @@ groups:
         expr: increase(gavel_http_connections_refused_total[5m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} turns clients away."
+          summary: "{{ $labels.instance }} is rejecting connections."
           description: "Raise --max-connections, or find the client that opens so many."
       # A member forgets its last backup when it restarts, so Prometheus has to remember it.
       - alert: GavelBackupIsOld
@@ -110,4 +117,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }} has had no backup for 26 hours."
-          description: "Look at systemctl status gavel-backup, or at whatever takes the backups."
+          description: "Check systemctl status gavel-backup, or the job that takes the backups."

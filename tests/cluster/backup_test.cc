@@ -105,7 +105,7 @@ TEST_F(ClusterBackup, MakesANewClusterWithTheKeysThatWereInItAndNoLiveToken) {
 
     // As long as one of them answers nothing is made.
     EXPECT_EQ(recover(making("fresh", id)), 1);
-    EXPECT_THAT(err, HasSubstr("somebody answers"));
+    EXPECT_THAT(err, HasSubstr("a process responds at"));
     for (std::size_t member = 0; member < 3; ++member) {
         cluster.kill(member);
         fs::remove_all(cluster.folder() / ("n" + std::to_string(member + 1)));
@@ -115,7 +115,7 @@ TEST_F(ClusterBackup, MakesANewClusterWithTheKeysThatWereInItAndNoLiveToken) {
     EXPECT_THAT(out, HasSubstr("--accept-loss " + id));
     EXPECT_THAT(out, HasSubstr("21 keys"));
     EXPECT_EQ(recover(making("fresh", "another")), 1);
-    EXPECT_THAT(err, HasSubstr("this is not cluster another"));
+    EXPECT_THAT(err, HasSubstr("does not belong to cluster another"));
     auto options = making("fresh", id);
     const std::vector<std::string> more{"--above", std::to_string(last_token), "--name", "r1"};
     options.insert(options.end(), more.begin(), more.end());
@@ -221,7 +221,7 @@ TEST(ClusterBackupTakenSlowly, DoesNotFillTheMapOfTheState) {
     ASSERT_TRUE(eventually([&] { return durable() >= last; }));
 
     EXPECT_EQ(client.call("GET", "/readyz").status, 200U);
-    EXPECT_THAT(cluster.log(0), HasSubstr("backups are cut short"));
+    EXPECT_THAT(cluster.log(0), HasSubstr(R"("event":"backups-aborted")"));
     EXPECT_LE(state_file_bytes(cluster, 0), 64U << 20);
     ::close(socket);
 

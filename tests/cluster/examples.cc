@@ -11,8 +11,6 @@ namespace {
 
 using Numbers = std::map<std::uint64_t, std::uint64_t>;
 
-constexpr std::string_view block = "    ";
-
 struct Anything {};
 struct Number {
     std::uint64_t shown{};
@@ -256,61 +254,60 @@ bool match(const std::vector<Part>& parts, std::size_t part, std::string_view te
     return match(parts, part + 1, text, position + length, given, bound);
 }
 
-// Of a command that goes on behind a backslash, or up to the END of a text that is its input. How
-// many lines.
-std::size_t take_further_lines(std::istream& stream, std::string& command) {
-    const bool has_input = command.find("<<'END'") != std::string::npos;
-    std::size_t count = 0;
-    for (std::string line; has_input || command.ends_with('\\');) {
-        if (!std::getline(stream, line)) break;
-        ++count;
-        line.erase(0, std::min(line.size(), block.size()));
-        command += '\n' + line;
-        if (has_input && line == "END") break;
+bool is_incomplete(const std::string& command) {
+    if (command.find("<<'END'") != std::string::npos) return !command.ends_with("\nEND");
+    return command.ends_with('\\');
+}
+
+void append_examples(const CodeBlock& block, std::vector<Example>& found) {
+    bool has_command = false;
+    for (std::size_t i = 0; i < block.lines.size(); ++i) {
+        const std::string& line = block.lines[i];
+        if (has_command && is_incomplete(found.back().command)) {
+            found.back().command += '\n' + line;
+        } else if (line.starts_with("$ ")) {
+            found.push_back({line.substr(2), "", block.line + i});
+            has_command = true;
+        } else if (has_command) {
+            found.back().shown += line + '\n';
+        }
     }
-    return count;
 }
 
 }  // namespace
 
-std::vector<Example> examples(const std::string& page, const std::string& heading) {
-    std::vector<Example> found;
+std::vector<CodeBlock> code_blocks(const std::string& page) {
+    constexpr std::string_view fence = "```";
+    std::vector<CodeBlock> found;
     std::istringstream stream(page);
+    std::string heading;
     std::size_t number = 0;
-    bool inside = heading.empty();
-    bool output = false;  // Of the latest command; until a paragraph.
-    for (std::string line; std::getline(stream, line);) {
+    bool fenced = false;
+    std::size_t fence_indent = 0;  // A fence in a list item is indented.
+    bool after_blank = true;
+    for (std::string line; std::getline(stream, line); after_blank = line.empty()) {
         ++number;
-        if (!heading.empty() && line.starts_with("## ")) inside = line == heading;
-        if (!inside) continue;
-        if (line.starts_with("    $ ")) {
-            found.push_back({line.substr(block.size() + 2), "", number});
-            number += take_further_lines(stream, found.back().command);
-            output = true;
-        } else if (line.starts_with(block) && output) {
-            found.back().shown += line.substr(block.size()) + '\n';
-        } else if (!line.empty()) {
-            output = false;
+        const std::size_t indent = std::min(line.find_first_not_of(' '), line.size());
+        if (line.compare(indent, fence.size(), fence) == 0) {
+            fenced = !fenced;
+            fence_indent = indent;
+            if (fenced) found.push_back({line.substr(indent + fence.size()), heading, number + 1});
+        } else if (fenced) {
+            found.back().lines.push_back(line.substr(std::min(indent, fence_indent)));
+        } else if (line.starts_with("## ")) {
+            heading = line;
+        } else if (after_blank && indent >= 4) {
+            found.push_back({"", heading, number, {line.substr(indent)}});
         }
     }
     return found;
 }
 
-std::vector<Example> blocks_without_command(const std::string& page) {
+std::vector<Example> examples(const std::string& page, const std::string& heading) {
     std::vector<Example> found;
-    std::istringstream stream(page);
-    std::size_t number = 0;
-    bool inside = false;  // Of a block; until a paragraph.
-    for (std::string line; std::getline(stream, line);) {
-        ++number;
-        if (line.starts_with("    $ ")) {
-            inside = true;
-            number += take_further_lines(stream, line);
-        } else if (line.starts_with(block)) {
-            if (!inside) found.push_back({line.substr(block.size()), "", number});
-            inside = true;
-        } else if (!line.empty()) {
-            inside = false;
+    for (const auto& block : code_blocks(page)) {
+        if (block.language == "console" && (heading.empty() || block.heading == heading)) {
+            append_examples(block, found);
         }
     }
     return found;

@@ -6,9 +6,18 @@
 #include <string_view>
 #include <vector>
 
-// The examples of the project's pages: commands, and what the page says that they print. A command
-// goes on in the next line behind a backslash; with <<'END' its input goes up to the line END.
+// The examples of the project's pages: the commands in ```console blocks, and the output shown for
+// them. A command continues after a backslash; with <<'END' its input extends to the line END.
 namespace gavel::test {
+
+struct CodeBlock {
+    std::string language{};  // Empty if the block is indented or its fence names none.
+    std::string heading{};   // The last line before it that starts with "## ".
+    std::size_t line{};      // The number of its first line.
+    std::vector<std::string> lines{};
+};
+
+std::vector<CodeBlock> code_blocks(const std::string& page);
 
 struct Example {
     std::string command{};
@@ -18,9 +27,6 @@ struct Example {
 
 // Those of the section under `heading`, of the whole page without one.
 std::vector<Example> examples(const std::string& page, const std::string& heading = "");
-
-// Blocks without a command behind a $, each by its first line: what nobody runs.
-std::vector<Example> blocks_without_command(const std::string& page);
 
 // Compares what is shown with what is printed. In a page
 //   …                     is anything,

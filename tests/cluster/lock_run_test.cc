@@ -158,11 +158,12 @@ TEST_F(LockRuns, TellOfTheirJeopardyWhileTheirMemberIsFrozen) {
 
     cluster_.freeze(follower);
     EXPECT_TRUE(eventually(
-        [this] { return said("holder").find("deploy is in jeopardy") != std::string::npos; }, 20s))
+        [this] { return said("holder").find("deploy is at risk") != std::string::npos; }, 20s))
         << said("holder");
     cluster_.signal(follower, SIGCONT);
     EXPECT_TRUE(eventually(
-        [this] { return said("holder").find("deploy is safe again") != std::string::npos; }, 20s))
+        [this] { return said("holder").find("deploy is no longer at risk") != std::string::npos; },
+        20s))
         << said("holder");
 
     const std::string told = said("holder");

@@ -110,8 +110,9 @@ TEST_F(ClusterMembers, SayAsNewcomersThatNobodyDialsBack) {
 
     const Process newcomer(arguments, (cluster.folder() / "n4.log").string());
 
-    EXPECT_TRUE(eventually(
-        [&] { return cluster.log(fourth).find("does not dial back") != std::string::npos; }));
+    EXPECT_TRUE(eventually([&] {
+        return cluster.log(fourth).find(R"("event":"peer-one-way")") != std::string::npos;
+    }));
 }
 
 TEST_F(ClusterMembers, KeepTheirNumberOverAStartThatWasCutShort) {
@@ -126,7 +127,7 @@ TEST_F(ClusterMembers, KeepTheirNumberOverAStartThatWasCutShort) {
     auto without_join = cluster.arguments(fourth);
     std::erase_if(without_join, [](const auto& option) { return option.starts_with("--join"); });
     EXPECT_EQ(Process(without_join, (cluster.folder() / "n4.log").string()).wait(20s), 1);
-    EXPECT_THAT(cluster.log(fourth), HasSubstr("was cut short"));
+    EXPECT_THAT(cluster.log(fourth), HasSubstr("attempt to join a cluster was interrupted"));
 
     cluster.start(fourth);
     ASSERT_TRUE(put(0, "k"));
@@ -145,7 +146,7 @@ TEST_F(ClusterMembers, DoNotGetTheirNumberBackWithoutTheirMemory) {
     cluster.start(fourth);
 
     EXPECT_EQ(cluster.wait(fourth, 20s), 1);
-    EXPECT_THAT(cluster.log(fourth), HasSubstr("member 4 has that name"));
+    EXPECT_THAT(cluster.log(fourth), HasSubstr("member 4 already has this name"));
 }
 
 TEST_F(ClusterMembers, EndWhenTheyAreRemovedAndDoNotComeBack) {
@@ -156,10 +157,10 @@ TEST_F(ClusterMembers, EndWhenTheyAreRemovedAndDoNotComeBack) {
     ASSERT_EQ(answer.status, 200) << answer.body;
 
     EXPECT_EQ(cluster.wait(gone, 20s), 0) << "it ends by itself";
-    EXPECT_THAT(cluster.log(gone), HasSubstr("removed"));
+    EXPECT_THAT(cluster.log(gone), HasSubstr(R"("event":"removed-from-cluster")"));
     cluster.start(gone);
     EXPECT_EQ(cluster.wait(gone, 20s), 1) << "and a start explains";
-    EXPECT_THAT(cluster.log(gone), HasSubstr("cannot come back"));
+    EXPECT_THAT(cluster.log(gone), HasSubstr("cannot restart"));
     EXPECT_TRUE(put(stays, "after"));
 }
 
@@ -251,11 +252,12 @@ protected:
         cluster.start(member);
         EXPECT_EQ(cluster.wait(member, 20s), 70) << "it ends by itself";
         EXPECT_THAT(cluster.log(member).substr(before),
-                    AllOf(HasSubstr("set back in time"),
+                    AllOf(HasSubstr(R"("event":"data-directory-stale")"),
                           HasSubstr("gavel member rm " + std::to_string(member + 1))));
         cluster.start(member);
         EXPECT_EQ(cluster.wait(member, 20s), 1) << "and a start explains";
-        EXPECT_THAT(cluster.log(member), HasSubstr("than stands in it: it was set back in time"));
+        EXPECT_THAT(cluster.log(member),
+                    HasSubstr("is an outdated copy, so the member has lost votes"));
     }
 };
 

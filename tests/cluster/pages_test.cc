@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <fstream>
 #include <regex>
 #include <set>
 #include <sstream>
@@ -31,19 +30,14 @@ void PrintTo(const Section& section, std::ostream* out) {
 
 // Their sections go on from each other: read from beginning to end. Of every other page each
 // section is read by itself, against a cluster that is new.
-const std::set<std::string> in_one_piece{"docs/http-api.md", "docs/tutorial.md"};
+const std::set<std::string> in_one_piece{"docs/http-api.md", "docs/secure-cluster.md",
+                                         "docs/tutorial.md"};
 
-// These start their members themselves.
-const std::set<std::string> from_nothing{"docs/tutorial.md"};
-
-// Sections that another test reads.
-const std::vector<Section> read_elsewhere{{"README.md", "## Two minutes"},
-                                          {"docs/cli.md", "## `gavel playground [-n 3]`"}};
-
-// Sections whose commands cannot be run here, and why.
-const std::vector<std::pair<Section, std::string>> not_run{
-    {{"docs/operating.md", "## Logs"}, "asks the journal; tests/system/procedures does"},
-};
+// Sections that another test reads. tests/e2e/docs/test_tutorials.py runs the tutorials.
+const std::vector<Section> read_elsewhere{{"README.md", "## Quick start"},
+                                          {"docs/cli.md", "## Playground"},
+                                          {"docs/secure-cluster.md", ""},
+                                          {"docs/tutorial.md", ""}};
 
 struct Untyped {
     std::string page{};
@@ -54,70 +48,73 @@ void PrintTo(const Untyped& untyped, std::ostream* out) {
     *out << untyped.page << ": " << untyped.begins << "  (" << untyped.why << ')';
 }
 
-// All other blocks have a $ before each command, and so are run.
+// Every ```sh block, with the test that runs it or the reason why none does.
 const std::vector<Untyped> untyped{
     {"README.md", "scripts/quickstart ", "tests/e2e/docs takes the tour"},
     {"docs/access.md", "gavel access enable", "tests/system/procedures types it"},
     {"docs/access.md", "GAVEL_TOKEN_FILE=", "tests/system/procedures types it"},
     {"docs/access.md", "gavel access status", "tests/system/procedures types it"},
     {"docs/access.md", "(umask 077; ", "tests/system/procedures types it"},
-    {"docs/access.md", "[Service]", "tests/system/procedures writes that file"},
-    {"docs/access.md", R"({"rules": )", "tests/system/procedures writes that file"},
-    {"docs/architecture.md", "client ── HTTP", "a picture"},
-    {"docs/clients.md", "from gavel import", "tests/e2e/clients installs the library and runs it"},
-    {"docs/clients.md", "import {Gavel}", "tests/e2e/clients installs the library and runs it"},
-    {"docs/clients.md", "package main", "tests/e2e/clients installs the library and runs it"},
-    {"docs/operating.md", "rule_files: ", "tests/system/operations gives Prometheus the like"},
-    {"docs/proxies.md", "upstream gavel", "tests/system/operations runs nginx with it"},
-    {"docs/proxies.md", "listen gavel", "tests/system/operations runs haproxy with it"},
+    {"docs/access.md", "gavel identity set ci --limit ", "tests/e2e/access sets such limits"},
+    {"docs/backup.md", "systemctl disable ", "tests/system/procedures stops members so"},
+    {"docs/backup.md", "gaveld recover --backup ", "tests/e2e/docs restores a secure cluster so"},
+    {"docs/backup.md", "mkdir -p /run/gavel",
+     "needs hosts; tests/e2e/docs starts the member on loopback"},
+    {"docs/backup.md", "gavel identity set admin ", "docs/secure-cluster.md has the same command"},
+    {"docs/backup.md", "gavel member invite ", "docs/secure-cluster.md has the same command"},
+    {"docs/backup.md", "mkdir -p /run/gavel",
+     "needs hosts; docs/secure-cluster.md joins on loopback"},
+    {"docs/backup.md", "gavel wait cluster ", "needs systemd; other pages run both gavel commands"},
     {"docs/consul.md", "gaveld --consul-listen ", "tests/e2e/consul starts members so"},
-    {"docs/consul.md", "listen consul", "tests/system/consul runs haproxy with it"},
-    {"docs/consul.md", "consul:", "tests/system/consul runs Patroni so"},
-    {"docs/migrating.md", "   curl -s 'consul.example",
-     "tests/system/consul imports from the real services"},
-    {"docs/cli.md", "gavel import consul FILE", "a synopsis"},
-    {"docs/cli.md", "default = ", "tests/system/procedures writes that file"},
-    {"docs/cli.md", "gavel: deploy is in jeopardy", "messages"},
-    {"docs/cli.md", "gavel restart ", "tests/e2e/operations runs it"},
     {"docs/containers.md", "scripts/package", "tests/system/packages builds both"},
     {"docs/containers.md", "docker compose ", "needs Docker"},
     {"docs/containers.md", "gavel cert ca", "tests/system/packages types it"},
-    {"docs/http-api.md", "HTTP/1.1 409 Conflict", "an answer"},
-    {"docs/http-api.md", R"({"revision":40,"member_id":4,)", "an event"},
+    {"docs/deploy.md", "export GAVEL_ENDPOINTS=", "needs three hosts"},
+    {"docs/deploy.md", "gaveld --name n1 ", "tests/system/procedures types it"},
+    {"docs/deploy.md", "GAVELD_NAME=n1", "tests/system/procedures writes that file"},
     {"docs/install.md", "sudo apt install ", "tests/system/procedures types it"},
-    {"docs/install.md", "# /etc/gavel/gaveld.toml", "tests/system/procedures writes that file"},
-    {"docs/install.md", "# on the host that has the data",
-     "tests/system/procedures writes that file"},
-    {"docs/install.md", "# on each other host", "tests/system/procedures writes that file"},
-    {"docs/install.md", "sudo gaveld-restart ", "tests/system/procedures types it"},
-    {"docs/install.md", "[Service]", "tests/system/procedures writes that file"},
     {"docs/install.md", "scripts/setup ", "tests/system/packages/slow types it"},
     {"docs/membership.md", "gaveld --name n4 ", "tests/system/procedures types it"},
+    {"docs/membership.md", "gaveld --data-dir ", "tests/system/procedures types it"},
     {"docs/membership.md", "gavel member rm 3", "tests/system/procedures types it"},
+    {"docs/migrating.md", "curl -s 'consul.example",
+     "tests/system/consul imports from real services"},
     {"docs/model/README.md", "docs/model/check ", "needs spin"},
-    {"docs/operating.md", "gaveld --name n1 ", "tests/system/procedures types it"},
-    {"docs/operating.md", "gaveld --data-dir ", "tests/system/procedures types it"},
-    {"docs/operating.md", "GAVELD_NAME=n1", "tests/system/procedures writes that file"},
-    {"docs/recipes.md", "UPDATE report ", "SQL"},
+    {"docs/monitoring.md", "journalctl ", "tests/system/procedures types it"},
+    {"docs/performance.md", "cmake --preset release", "builds"},
+    {"docs/performance.md", "bench/compare ", "a benchmark"},
+    {"docs/performance.md", "bench/compare ", "a benchmark"},
+    {"docs/performance.md", "bench/compare ", "a benchmark"},
+    {"docs/performance.md", "bench/sustained freeze", "a benchmark"},
+    {"docs/performance.md", "bench/sustained exactly-once", "a benchmark"},
+    {"docs/performance.md", "bench/sustained plain-keys", "a benchmark"},
+    {"docs/performance.md", "bench/sustained fleet", "a benchmark"},
+    {"docs/performance.md", "bench/wires", "a benchmark"},
+    {"docs/performance.md", "bench/access ", "a benchmark"},
+    {"docs/performance.md", "bench/compare ", "a benchmark"},
+    {"docs/performance.md", "bench/neighbours ", "a benchmark"},
     {"docs/recovery.md", "systemctl disable ", "tests/system/procedures types it"},
     {"docs/recovery.md", "mv /var/lib/gavel ", "tests/system/procedures types it"},
     {"docs/security.md", "gavel cert ca", "tests/system/procedures types it"},
     {"docs/security.md", "gaveld --name n1 ", "tests/system/procedures types it"},
     {"docs/security.md", "export GAVEL_ENDPOINTS=", "tests/system/procedures types it"},
-    {"docs/security.md", "curl --unix-socket ", "tests/system/procedures types it"},
-    {"docs/security.md", "tls-cert = ", "tests/system/procedures writes that file"},
     {"docs/security.md", "sudo install ", "tests/system/procedures types it"},
-    {"docs/simulation.md", "gavel-sim --seed 146 ", "test_seeds.py runs them"},
-    {"docs/simulation.md", "tests/simulation/prove ", "takes hours; test_prove.py tests it"},
-    {"docs/storage.md", "<data directory>/ ", "files"},
+    {"docs/security.md", "curl --unix-socket ", "tests/system/procedures types it"},
+    {"docs/security.md", "gavel cert member n1 --renew", "tests/e2e/tls renews certificates so"},
+    {"docs/testing.md", "gavel-sim --seed 146 ", "test_seeds.py runs them"},
+    {"docs/testing.md", "tests/simulation/prove ", "takes hours; test_prove.py tests it"},
     {"docs/tutorial.md", "scripts/setup ", "installs and builds"},
+    {"docs/upgrade.md", "sudo gaveld-restart ", "tests/system/procedures types it"},
+    {"docs/upgrade.md", "gavel restart ", "tests/e2e/operations runs it"},
+    {"tests/conformance/levels/README.md", "pytest-3 ", "runs tests"},
+    {"tests/fuzz/README.md", "tests/fuzz/run ", "builds and fuzzes, for minutes"},
     {"tests/mutations/README.md", "tests/mutations/run ", "builds a copy, for minutes"},
-    {"tests/mutations/README.md", "edit the source; ", "words for a person"},
 };
 
 std::vector<std::string> pages() {
     std::vector<std::string> found;
-    for (const fs::path folder : {"", "docs", "docs/model", "tests/mutations"}) {
+    for (const fs::path folder :
+         {"", "docs", "docs/model", "tests/conformance/levels", "tests/fuzz", "tests/mutations"}) {
         for (const auto& file : fs::directory_iterator(source_folder() / folder)) {
             if (file.path().extension() != ".md") continue;
             found.push_back((folder / file.path().filename()).string());
@@ -149,10 +146,8 @@ std::vector<Section> sections() {
 
 std::vector<Section> read_here() {
     auto all = sections();
-    std::erase_if(all, [](const Section& each) {
-        return std::ranges::count(read_elsewhere, each) > 0 ||
-               std::ranges::count(not_run, each, &std::pair<Section, std::string>::first) > 0;
-    });
+    std::erase_if(all,
+                  [](const Section& each) { return std::ranges::count(read_elsewhere, each) > 0; });
     return all;
 }
 
@@ -176,8 +171,6 @@ void lose_a_majority(Cluster& cluster) {
         EXPECT_TRUE(client.call("PUT", "/v1/config/k" + std::to_string(key), "x").ok());
     }
     EXPECT_EQ(client.call("PUT", "/v1/locks/a", acquire_body(open_session(client))).status, 201);
-    const auto path = cluster.folder() / "gavel.backup";
-    std::ofstream(path) << client.call("GET", "/v1/backup").body;
     for (const std::size_t lost : {0U, 1U}) {
         cluster.kill(lost);
         fs::remove_all(cluster.folder() / ("n" + std::to_string(lost + 1)));
@@ -200,31 +193,21 @@ void prepare(const Section& section, Reader& reader) {
         lose_a_majority(reader.cluster());
     }
     if (section.page == "docs/recipes.md") put_five_times(reader.cluster());
-    if (section.heading == "## `gavel top`") reader.let_the_first_lead();
-    if (section.heading == "## `gavel doctor`") {
+    if (section.heading == "## Run gavel doctor") {
         reader.let_the_first_lead();
         reader.before("gavel doctor", stop_the_third);
-    }
-    if (section.page == "docs/tutorial.md") {
-        reader.before("gavel put app/motd 'Good morning'", put_five_times);
     }
     if (section.heading == "## Remove a member" ||
         section.heading == "## Promote, demote, replace") {
         reader.let_the_first_lead();
         reader.let_a_fourth_vote();
     }
-    if (section.heading == "## `gavel member ls`, `gavel status`, `gavel version`") {
-        reader.let_the_first_lead();
-        reader.before("gavel member ls", put_five_times);
-        reader.before("gavel status", stop_the_third);
-    }
 }
 
 class Page : public testing::TestWithParam<Section> {};
 
 TEST_P(Page, ShowsWhatItsCommandsPrint) {
-    Reader reader(from_nothing.contains(GetParam().page) ? Reader::Members::not_yet
-                                                         : Reader::Members::run);
+    Reader reader;
     prepare(GetParam(), reader);
     reader.read(GetParam().page, GetParam().heading);
 }
@@ -245,12 +228,7 @@ INSTANTIATE_TEST_SUITE_P(All, Page, testing::ValuesIn(read_here()), name_of);
 
 TEST(Pages, HaveNoCommandThatNobodyRuns) {
     std::size_t commands = 0;
-    for (const auto& page : pages()) {
-        SCOPED_TRACE(page);
-        const std::string text = text_of(page);
-        EXPECT_EQ(text.find("```"), std::string::npos) << "commands are indented, behind a $";
-        commands += examples(text).size();
-    }
+    for (const auto& page : pages()) commands += examples(text_of(page)).size();
     std::size_t in_sections = 0;
     for (const auto& [page, heading] : sections()) {
         in_sections += examples(text_of(page), heading).size();
@@ -259,21 +237,36 @@ TEST(Pages, HaveNoCommandThatNobodyRuns) {
     for (const auto& each : read_elsewhere) {
         EXPECT_FALSE(examples(text_of(each.page), each.heading).empty()) << each.heading;
     }
-    for (const auto& [each, why] : not_run) {
-        EXPECT_FALSE(examples(text_of(each.page), each.heading).empty()) << each.heading << why;
+}
+
+TEST(Pages, HaveOnlyFencedBlocksAndPromptsOnlyInConsoleBlocks) {
+    const auto has_prompt = [](const std::string& line) { return line.starts_with("$ "); };
+    for (const auto& page : pages()) {
+        for (const auto& block : code_blocks(text_of(page))) {
+            SCOPED_TRACE(page + ':' + std::to_string(block.line));
+            EXPECT_NE(block.language, "") << "use a fence that names the language";
+            EXPECT_THAT(block.language, testing::Not(testing::AnyOf("bash", "shell"))) << "use sh";
+            ASSERT_FALSE(block.lines.empty());
+            if (block.language == "console") {
+                EXPECT_TRUE(has_prompt(block.lines.front())) << "start with a command";
+            } else {
+                EXPECT_TRUE(std::ranges::none_of(block.lines, has_prompt)) << "use console";
+            }
+        }
     }
 }
 
 TEST(Pages, HaveNoBlockOfCommandsThatIsNotTyped) {
     std::vector<Untyped> left = untyped;
     for (const auto& page : pages()) {
-        for (const auto& block : blocks_without_command(text_of(page))) {
+        for (const auto& block : code_blocks(text_of(page))) {
+            if (block.language != "sh" || block.lines.empty()) continue;
             const auto known = std::ranges::find_if(left, [&](const Untyped& each) {
-                return each.page == page && block.command.starts_with(each.begins);
+                return each.page == page && block.lines.front().starts_with(each.begins);
             });
             EXPECT_NE(known, left.end())
-                << page << ':' << block.line << ": " << block.command
-                << "\nis neither behind a $, and run, nor in the list of what is not";
+                << page << ':' << block.line << ": " << block.lines.front()
+                << "\nis neither in a console block, and run, nor in the list of what is not";
             if (known != left.end()) left.erase(known);
         }
     }
@@ -282,7 +275,7 @@ TEST(Pages, HaveNoBlockOfCommandsThatIsNotTyped) {
 
 TEST(Readme, WatchRunsItsCommand) {
     Reader reader;
-    reader.read("README.md", "## Two minutes");
+    reader.read("README.md", "## Quick start");
     const auto reloads = reader.cluster().folder() / "reloads";
     EXPECT_TRUE(eventually([&] { return contents(reloads) == "reload web\n"; }));
 }
@@ -313,15 +306,15 @@ std::string with(const std::map<std::string, std::string>& known, const std::str
 }
 
 TEST(CliPage, ShowsWhatThePlaygroundPrintsAndLeavesNothingBehind) {
-    const auto all =
-        examples(contents(source_folder() + "/docs/cli.md"), "## `gavel playground [-n 3]`");
+    const auto all = examples(contents(source_folder() + "/docs/cli.md"), "## Playground");
     ASSERT_EQ(all.size(), 2U);
     const std::string output = ::testing::TempDir() + "playground" + std::to_string(::getpid());
     const auto printed = [&] { return contents(output + ".out"); };
     const auto path = std::filesystem::path(program("gavel")).parent_path().string();
     Process playground(
         {"/bin/bash", "-c", "PATH=" + path + ":$PATH; exec 2>&1; exec " + all[0].command}, output);
-    ASSERT_TRUE(eventually([&] { return printed().ends_with("^C\n"); }, 40s)) << printed();
+    ASSERT_TRUE(eventually([&] { return printed().ends_with("Ctrl-C to stop\n"); }, 40s))
+        << printed();
 
     const auto known =
         in_place_of(all[0].shown, printed(), {R"(:(\d{5}))", R"( (\d+)\n)", R"( (/\S+))"});

@@ -61,13 +61,11 @@ std::string without_ampersand(const std::string& command) {
 
 }  // namespace
 
-Reader::Reader(Members members) {
-    if (members == Members::run) {
-        cluster_.start_all();
-        cluster_.await_ready();
-        cluster_.leader();
-        EXPECT_TRUE(eventually([this] { return acquainted(); })) << "members do not hear of others";
-    }
+Reader::Reader() {
+    cluster_.start_all();
+    cluster_.await_ready();
+    cluster_.leader();
+    EXPECT_TRUE(eventually([this] { return acquainted(); })) << "members do not hear of others";
     std::filesystem::create_directories(bin());
     std::filesystem::create_symlink(program("gavel"), bin() / "gavel");
     std::filesystem::create_symlink(program("gaveld"), bin() / "gaveld");
@@ -152,8 +150,6 @@ std::string Reader::with_ports(std::string text) const {
         replace(text, "127.0.0.1:740" + number, cluster_.port(member));
         replace(text, "127.0.0.1:750" + number, cluster_.peer_port(member));
     }
-    replace(text, "127.0.0.1:7403", further_port_);
-    replace(text, "127.0.0.1:7503", further_peer_port_);
     return text;
 }
 

@@ -16,9 +16,7 @@ namespace gavel::test {
 // page says behind them by `$ echo $?`.
 class Reader {
 public:
-    enum class Members { run, not_yet };  // The page may start them itself, in n1, n2 and n3.
-
-    explicit Reader(Members members = Members::run);
+    Reader();
 
     void read(const std::string& page, const std::string& heading);
 
@@ -42,8 +40,6 @@ private:
     void show_logs() const;
 
     Cluster cluster_{3};
-    int further_port_ = free_port();  // Those of a fourth member.
-    int further_peer_port_ = free_port();
     Story story_{};
     std::string exports_{};
     std::size_t count_{};

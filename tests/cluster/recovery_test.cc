@@ -210,7 +210,7 @@ TEST_F(ClusterRecovery, IsRefusedWhileAnOldMemberAnswers) {
                        "--accept-loss", old_cluster}),
               1);
 
-    EXPECT_THAT(err, HasSubstr("the old cluster may be alive"));
+    EXPECT_THAT(err, HasSubstr("the old cluster may still be running"));
     EXPECT_FALSE(fs::exists(folder("phoenix")));
     EXPECT_TRUE(put(cluster.client(0), "k", "goes on"));
 }

@@ -204,8 +204,10 @@ TEST(Startup, RefusesAMemberWhoseDirectoryWasWiped) {
 
     auto at_wiped = cluster.client(wiped);
     EXPECT_TRUE(eventually([&] { return at_wiped.call("GET", "/livez").status == 200; }));
-    EXPECT_TRUE(
-        eventually([&] { return cluster.log(wiped).find("join anew") != std::string::npos; }));
+    EXPECT_TRUE(eventually([&] {
+        return cluster.log(wiped).find("rejoin it with an empty data directory") !=
+               std::string::npos;
+    }));
     EXPECT_EQ(at_wiped.call("GET", "/readyz").status, 503);
     EXPECT_TRUE(client.call("PUT", "/v1/config/a", "2").ok()) << "the others go on";
 }
@@ -230,13 +232,15 @@ TEST(Startup, DoesNotBeginAnewWhenAMajorityLostTheirDirectories) {
     cluster.start(1);
     cluster.start(2);
     for (const std::size_t wiped : {1U, 2U}) {
-        EXPECT_TRUE(eventually([&] { return says(wiped, "connected to member"); }));
+        EXPECT_TRUE(eventually([&] { return says(wiped, R"("event":"peer-connected")"); }));
     }
     cluster.start(0);
 
     for (const std::size_t wiped : {1U, 2U}) {
-        EXPECT_TRUE(eventually([&] { return says(wiped, "join anew"); })) << cluster.log(wiped);
-        EXPECT_FALSE(says(wiped, "met every initial member"));
+        EXPECT_TRUE(eventually([&] {
+            return says(wiped, "rejoin it with an empty data directory");
+        })) << cluster.log(wiped);
+        EXPECT_FALSE(says(wiped, R"("event":"bootstrap-connected")"));
     }
     for (std::size_t i = 0; i < 3; ++i) {
         EXPECT_EQ(cluster.client(i).call("GET", "/readyz").status, 503);

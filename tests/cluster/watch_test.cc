@@ -245,7 +245,7 @@ class ClusterWatchHistory : public testing::Test {
 protected:
     void SetUp() override {
         writer_.emplace(cluster_.client(cluster_.leader()));
-        // 16 MiB are kept (docs/operating.md).
+        // 16 MiB are kept (docs/limits.md, History).
         const std::string large(900'000, '.');
         for (int i = 0; i < 24; ++i) {
             const std::string key = "edge/" + std::to_string(i);

@@ -712,7 +712,9 @@ void Member::send(paxos::MemberId to, const proto::PeerMessage& message) {
         enter(
             [this, message](core::Core& core) { core.receive(id_, proto::PeerMessage(message)); });
     } else {
-        around_.network.send(id_, to, proto::encode(message), {run(), disk_.directory().writes});
+        // An older program uses the older forms. The simulated receiver reads all of them.
+        around_.network.send(id_, to, proto::encode_for(program_, message),
+                             {run(), disk_.directory().writes});
     }
 }
 

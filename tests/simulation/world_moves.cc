@@ -1,4 +1,4 @@
-// World: operators move members, as docs/operating.md says. Healed, all must find each other.
+// World: operators move members, as docs/membership.md says. Healed, all must find each other.
 
 #include <algorithm>
 #include <map>

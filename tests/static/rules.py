@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 Texts = dict[str, str]
 
-PURE = ('paxos', 'statemachine', 'core')
+PURE = ('alarms', 'paxos', 'statemachine', 'core')
 IMPURE = re.compile(
     r'#include <(thread|\w*mutex|condition_variable|future|iostream|fstream|filesystem|ctime|cstdio|random'
     r'|unordered_\w+|sys/\S+|unistd\.h|boost/(asio|beast)\S*|lmdb\.h)>|_clock::now'

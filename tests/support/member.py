@@ -149,7 +149,12 @@ class Member:
     def status(self) -> Any:
         return self.ask('GET', '/v1/status').json()
 
+    def alarm(self, code: str) -> dict[str, Any] | None:
+        """The first active alarm with this code. Released versions have no codes."""
+        return next((each for each in self.status()['active_alarms'] if each['code'] == code), None)
+
     def has_alarm(self, words: str) -> bool:
+        """Matches the released wording, which every version keeps in `alarms`."""
         return any(words in alarm for alarm in self.status()['alarms'])
 
     def metric(self, name: str) -> int:
@@ -182,7 +187,7 @@ class Member:
     def has_settled(self) -> bool:
         """A founder begins in tables. Its move frees blocks and inodes, so no volume stays full before it."""
         has_nothing_to_move = '--first-revision=1' in self.options
-        return ((has_nothing_to_move or 'the state has moved to files' in self.log())
+        return ((has_nothing_to_move or 'state-migrated' in self.log())
                 and (self.directory / 'state/reserve').exists())
 
     def fill_volume(self) -> None:

@@ -55,7 +55,7 @@ runs_version() { [ "$(version_on "$1")" = "$2" ] && at "$1" 'gavel ready' >/dev/
 write_cluster_file() {
     local number
     for number; do
-        from_page install.md '# /etc/gavel/gaveld.toml' | on "$number" 'mkdir -p /etc/gavel; cat >/etc/gavel/gaveld.toml'
+        from_page deploy.md '# /etc/gavel/gaveld.toml' | on "$number" 'mkdir -p /etc/gavel; cat >/etc/gavel/gaveld.toml'
     done
 }
 

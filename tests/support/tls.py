@@ -39,9 +39,9 @@ def await_log(member: Member, words: str, times: int = 1) -> None:
 
 def renew(member: Member, option: str, *sources: Path) -> None:
     """Returns when the member has taken the file over."""
-    before = member.log().count('certificates are renewed')
+    before = member.log().count('certificates-reloaded')
     replace(file_of(member, option), *sources)
-    await_log(member, 'certificates are renewed', before + 1)
+    await_log(member, 'certificates-reloaded', before + 1)
 
 
 def expect_refused_start(member: Member, words: str, code: int = 1) -> None:

@@ -101,8 +101,8 @@ export class Acquire {
 
     /** @param {object} session */
     async #inShared(session) {
-        if (!(session instanceof Session)) throw new TypeError('a session comes from session()');
-        if (session.isOfOneLock) throw new TypeError('that session belongs to one lock, and ends with it');
+        if (!(session instanceof Session)) throw new TypeError('session must be an object returned by session()');
+        if (session.isOfOneLock) throw new TypeError('this session belongs to a single lock: use session()');
         session.claim(this.#names, () => this.#interrupt.abort());
         let lock;
         try {
@@ -113,7 +113,7 @@ export class Acquire {
         } finally {
             if (!lock) session.forget(this.#names);
         }
-        if (!lock) throw new GavelError('session-not-found', `session ${session.id} has ended`);
+        if (!lock) throw new GavelError('session-not-found', `session ${session.id} has expired or was closed`);
         return lock;
     }
 

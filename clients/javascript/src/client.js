@@ -32,7 +32,7 @@ export class Client extends Config {
     /** @param {Platform} platform @param {Api.ClientOptions} options */
     constructor(platform, options) {
         refuseUnknown(options, ['endpoints', 'token', 'tokenFile', 'ca', 'cert', 'certKey', 'clock', 'warn']);
-        if (!isToken(options.token ?? '')) throw new TypeError('a token is one line of ASCII');
+        if (!isToken(options.token ?? '')) throw new TypeError('the access token must be a single line of ASCII');
         const settings = platform.settings(options);
         const members = new Members(settings, platform.transport(settings));
         const sequencer = new Sequencer(members, platform.randomId, options.clock ?? platform.clock);
@@ -50,7 +50,7 @@ export class Client extends Config {
      */
     async lock(names, options, block) {
         if (typeof options === 'function') return this.lock(names, {}, options);
-        if (typeof block !== 'function') throw new TypeError('lock() runs a function; acquire() needs none');
+        if (typeof block !== 'function') throw new TypeError('lock() requires a function; otherwise use acquire()');
         return holding(await this.acquire(names, options), block);
     }
 
@@ -59,10 +59,10 @@ export class Client extends Config {
         refuseBad(options, OF_LOCKS);
         const {session, ttl, lockDelay, holdAtMost, onLost} = options;
         if (session && (ttl ?? lockDelay ?? holdAtMost) !== undefined) {
-            throw new TypeError('ttl, lockDelay and holdAtMost need a session of the lock alone');
+            throw new TypeError('ttl, lockDelay and holdAtMost cannot be used with an existing session');
         }
         if (onLost === 'exit' ? !this.#context.platform.exit : onLost !== undefined && typeof onLost !== 'function') {
-            throw new TypeError('onLost is a function, or "exit" in the main thread of Node');
+            throw new TypeError('onLost must be a function, or "exit" on the main thread of Node.js');
         }
         return new Acquire(this.#context, names, options).run();
     }
@@ -74,7 +74,7 @@ export class Client extends Config {
      */
     async lead(name, value, options, block) {
         if (typeof options === 'function') return this.lead(name, value, {}, options);
-        if (typeof block !== 'function') throw new TypeError('lead() runs a function');
+        if (typeof block !== 'function') throw new TypeError('lead() requires a function');
         refuseUnknown(options, OF_LEADERS);
         return this.lock(name, options, async (lock) => {
             await this.put(name, value, {guard: lock, session: lock.session, signal: options.signal});
@@ -101,7 +101,7 @@ function refuseBad(options, known) {
         const time = options[name];
         // NaN would never be reached, and a text would be appended to the clock.
         if (time !== undefined && (typeof time !== 'number' || Number.isNaN(time))) {
-            throw new TypeError(`${name} is a number of milliseconds`);
+            throw new TypeError(`${name} must be a number of milliseconds`);
         }
     }
 }

@@ -32,7 +32,7 @@ export class Config {
     /** @param {string} key @param {unknown} value @param {Api.PutOptions} options @returns {Promise<number>} */
     async put(key, value, options = {}) {
         refuseUnknown(options, ['signal', 'guard', 'ifRevision', 'session', 'contentType']);
-        if (/[^ -~]/.test(options.contentType ?? '')) throw new TypeError('a content type is one line of ASCII');
+        if (/[^ -~]/.test(options.contentType ?? '')) throw new TypeError('contentType must be a single line of ASCII');
         const [body, ownType] = encoded(value);
         const target = `/v1/config/${inPath(key)}${options.session ? `?session=${options.session.id}` : ''}`;
         const request = new Request('PUT', target, body, {'Content-Type': options.contentType ?? ownType});
@@ -96,7 +96,7 @@ export class Config {
         if (ifRevision === 0) request.headers['If-None-Match'] = '*';
         else if (ifRevision !== undefined) request.headers['If-Match'] = `"${ifRevision}"`;
         if (guard !== undefined) {
-            if (!(guard instanceof Lock)) throw new TypeError('a guard is a lock');
+            if (!(guard instanceof Lock)) throw new TypeError('guard must be a lock');
             request.headers['Gavel-Lock'] = await guard.guard();
         }
         try {

@@ -15,9 +15,9 @@
 export function parseEndpoints(given, scheme, hasToken) {
     const texts = (typeof given === 'string' ? given.split(',') : given).map((text) => text.trim());
     const endpoints = texts.filter(Boolean).map((text) => parse(text, scheme));
-    if (endpoints.length === 0) throw new TypeError('there is no endpoint');
+    if (endpoints.length === 0) throw new TypeError('no endpoints were given');
     if (hasToken && !endpoints.every(isPrivate)) {
-        throw new TypeError('a token goes only over TLS, or to this machine');
+        throw new TypeError('an access token requires an https://, unix: or loopback endpoint');
     }
     return endpoints;
 }
@@ -29,9 +29,9 @@ export function isToken(text) {
 
 /** @param {string} text @param {string} scheme @returns {Endpoint} */
 function parse(text, scheme) {
-    if (text.startsWith('unix:/')) return {url: text, scheme: 'unix', host: text.replace(/^unix:\/+/, '/'), port: 0};
+    if (/^unix:\//i.test(text)) return {url: text, scheme: 'unix', host: text.replace(/^unix:\/+/i, '/'), port: 0};
     const parts = /^(?:(https?):\/\/)?(\[[\da-f:.]+\]|[^\s/:@?#[\]\\]+)(?::(\d+))?\/*$/i.exec(text);
-    if (!parts) throw new TypeError(`${text} is no endpoint such as http://HOST:PORT or unix:/PATH`);
+    if (!parts) throw new TypeError(`invalid endpoint ${text}: expected http://HOST:PORT or unix:/PATH`);
     const port = Number(parts[3] ?? 7400);
     const url = new URL(`${parts[1] ?? scheme}://${parts[2]}:${port}`);
     return {url: url.origin, scheme: url.protocol.slice(0, -1), host: url.hostname.replace(/[[\]]/g, ''), port};

@@ -28,7 +28,7 @@ export function codeOf(error) {
  * @param {object} options @param {string[]} known
  */
 export function refuseUnknown(options, known) {
-    if (typeof options !== 'object') throw new TypeError('options are an object');
+    if (typeof options !== 'object') throw new TypeError('options must be an object');
     const unknown = Object.keys(options).find((name) => !known.includes(name));
-    if (unknown) throw new TypeError(`${unknown} is none of the options ${known.join(', ')}`);
+    if (unknown) throw new TypeError(`unknown option ${unknown}; valid options are ${known.join(', ')}`);
 }

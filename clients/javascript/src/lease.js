@@ -8,13 +8,13 @@ export const DUE = 1 / 3, JEOPARDY = 1 / 2, LOST = 3 / 4, EXIT = 9 / 10;
 // Why a lock is lost. A number fits into shared memory.
 export const LAPSED = 1, ENDED = 2, TAKEN = 3, OVERDUE = 4, CLOSED = 5, LEFT = 6;
 export const REASONS = [
-    'it was released',
+    'the lock was released',
     'no keep-alive was confirmed in time',
-    'its session has ended, or an operator has asked for the lock',
-    'it was taken away',
-    'it was held for longer than holdAtMost',
-    'its session was closed',
-    'the page was left',
+    'the session expired or was closed, or an administrator requested the lock',
+    'the lock was revoked',
+    'the lock was held for longer than holdAtMost',
+    'the session was closed',
+    'the page was unloaded',
 ];
 
 // A page shares memory only if it is cross-origin isolated. Elsewhere messages bring its copy up to date.

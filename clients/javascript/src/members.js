@@ -66,7 +66,7 @@ export class Answer {
 export function inPath(name) {
     const segments = name.split('/');
     if (segments.some((each) => each === '.' || each === '..')) {
-        throw new GavelError('bad-name', `${name} has a segment . or ..`);
+        throw new GavelError('bad-name', `${name} must not contain a . or .. segment`);
     }
     return segments.map(encodeURIComponent).join('/');
 }
@@ -124,7 +124,7 @@ export class Members {
         for (let turns = 0; ; turns++) {
             signal?.throwIfAborted();
             const stop = new AbortController();
-            const forget = [signal, interrupt].map((each) => onAbort(each, () => stop.abort('no answer')));
+            const forget = [signal, interrupt].map((each) => onAbort(each, () => stop.abort('no response')));
             let at = -1;
             /** @type {Turn | undefined} */
             let turn;
@@ -170,7 +170,7 @@ export class Members {
      * @param {AbortController} stop @param {Turn} [turn]
      */
     async #exchange(endpoint, request, limit, stop, turn) {
-        const giveUp = () => stop.abort('no answer');
+        const giveUp = () => stop.abort('no response');
         const forgetTurn = onAbort(turn?.signal, giveUp);
         let timer = after(limit, giveUp);
         request.attempts++;
@@ -197,7 +197,7 @@ export class Members {
 function judged(endpoint, answer) {
     // Another server's 404 must not pass for a missing key, nor its 200 for a keep-alive.
     if (!answer.header('gavel-revision')) {
-        throw new Unavailable(`http-${answer.status}`, `${endpoint.url} answers, but not as a member of Gavel`);
+        throw new Unavailable(`http-${answer.status}`, `${endpoint.url} responded, but is not a Gavel member`);
     }
     if (answer.status < 300) return answer;
     let problem;

@@ -81,7 +81,8 @@ export class Sequencer {
                     : 2 * age >= (problem.retained_ms ?? 0);
                 if (code === REUSED || isUnknown) this.#replace(client);
                 if (isUnknown) {
-                    throw new Unavailable('outcome-unknown', 'the cluster cannot tell whether it executed the write',
+                    throw new Unavailable('outcome-unknown',
+                        'the write may have been applied, but the cluster no longer has its result',
                                           status, problem);
                 }
                 request.rejections = request.attempts;

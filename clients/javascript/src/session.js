@@ -56,7 +56,7 @@ async function prepare(context, {ttl, signal}, isOfOneLock, patience) {
     const limit = Math.max(Math.min(lease.attemptLimit, patience / members.count), 100);
     /** @param {string} id @param {number} roundTrip */
     const start = (id, roundTrip) => {
-        if (lease.ttl < 5000) context.warn(`a TTL of ${lease.ttl} ms may not outlast the election of a leader`);
+        if (lease.ttl < 5000) context.warn(`a TTL of ${lease.ttl} ms may expire during a leader election`);
         return new Session(context, keepers, id, lease, isOfOneLock, roundTrip);
     };
     return {name: platform.name().slice(-200), ttl: duration(lease.ttl), limits: {patience, limit, signal}, start};
@@ -126,7 +126,7 @@ export class Session {
     /** @param {readonly string[]} names @param {() => void} askAgain */
     claim(names, askAgain) {
         const taken = names.find((name) => this.#wanted.has(name) || this.#locks.has(name));
-        if (taken) throw new GavelError('already-held', `session ${this.id} has ${taken}, or waits for it`);
+        if (taken) throw new GavelError('already-held', `session ${this.id} already holds or is waiting for ${taken}`);
         for (const name of names) this.#wanted.set(name, askAgain);
     }
 
@@ -186,7 +186,7 @@ export class Session {
             return true;
         } catch (error) {
             if (error instanceof GavelError && [404, 409].includes(error.status)) return request.attempts > 1;
-            this.#context.warn(`DELETE ${request.target} failed, so a keep-alive or the TTL has to do it: ${error}`);
+            this.#context.warn(`DELETE ${request.target} failed; a later keep-alive or session expiry will clean up: ${error}`);
             return undefined;
         }
     }
@@ -253,7 +253,7 @@ export class Session {
         this.#wasInJeopardy = isInJeopardy;
         if (isInJeopardy) this.#locks.forEach((lock) => lock.judge());
         if (isNews && this.#locks.size > 0) {
-            this.#context.warn(`session ${this.id} is in jeopardy: no keep-alive is confirmed`);
+            this.#context.warn(`session ${this.id} may expire: keep-alives are not being confirmed`);
         }
     }
 }

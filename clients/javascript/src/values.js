@@ -46,14 +46,14 @@ export function encoded(value) {
     }
     if (typeof value === 'string') return [new TextEncoder().encode(value), 'text/plain; charset=utf-8'];
     const json = JSON.stringify(value, (_, each) => {
-        if (typeof each === 'number' && !Number.isFinite(each)) throw new TypeError(`JSON has no ${each}`);
+        if (typeof each === 'number' && !Number.isFinite(each)) throw new TypeError(`${each} cannot be encoded as JSON`);
         // A Map, a Blob or a Promise would be written as {}.
         if (typeof each === 'object' && !['Object', 'Array', 'Null'].includes(kindOf(each))) {
-            throw new TypeError(`JSON has no ${kindOf(each)}`);
+            throw new TypeError(`${kindOf(each)} cannot be encoded as JSON`);
         }
         return each;
     });
-    if (json === undefined) throw new TypeError('a value is bytes, text or what JSON can hold');
+    if (json === undefined) throw new TypeError('the value must be bytes, a string or serialisable as JSON');
     return [new TextEncoder().encode(json), 'application/json'];
 }
 
@@ -61,7 +61,7 @@ export function encoded(value) {
 export function sent(part) {
     if ('put' in part) return {...part, put: sent(part.put)};
     if (!('value' in part)) return part;
-    if ('encoding' in part) throw new TypeError('a value is given as bytes, without an encoding');
+    if ('encoding' in part) throw new TypeError('the encoding field is not supported: pass the value as bytes');
     const [body, contentType] = encoded(part.value);
     let text = '';
     for (let at = 0; at < body.length; at += 8192) text += String.fromCharCode(...body.subarray(at, at + 8192));

@@ -1,4 +1,4 @@
-"""Locks, elections and configuration from a Gavel cluster.
+"""Client for Gavel: distributed locks, leader election and configuration.
 
     with Gavel().lock('deploy', timeout=60) as lock:
         lock.check()  # Raises LockLost.

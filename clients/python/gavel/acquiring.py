@@ -95,7 +95,7 @@ class Acquire:
 
     def _in_shared(self, session: Session) -> Lock:
         if session.is_inherited():
-            raise GavelError('session-not-found', 'a forked child has no session')
+            raise GavelError('session-not-found', 'a forked child cannot use the session of its parent')
         with session.claiming(self._names, self._stop):
             try:
                 if lock := self._in(session):
@@ -103,7 +103,7 @@ class Acquire:
             except BaseException:
                 self._withdraw(session)
                 raise
-            raise GavelError('session-not-found', f'session {session.id} has ended')
+            raise GavelError('session-not-found', f'session {session.id} has expired or was closed')
 
     def _in(self, session: Session) -> Lock | None:
         """None: the session is over, or of no more use."""

@@ -1,4 +1,4 @@
-"""The client for asyncio. Threads do the work, so a loop that is blocked loses no lock."""
+"""The asyncio client. Requests run on threads, so a blocked event loop does not lose a lock."""
 import asyncio
 import contextlib
 import functools
@@ -50,7 +50,7 @@ async def _aside(work: Callable[[], T], stop: Stop | None = None,
 
 
 class AsyncLock:
-    """As Lock, which is `held`."""
+    """The asyncio version of Lock. `held` is the underlying Lock."""
 
     def __init__(self, held: Lock) -> None:
         self.held, self.names, self.token, self.session = held, held.names, held.token, held.session
@@ -99,7 +99,9 @@ async def _holding(lock: AsyncLock) -> AsyncIterator[AsyncLock]:
 
 
 class AsyncGavel:
-    """As Gavel. `async with` cancels its body when the lock is lost, and then raises LockLost."""
+    """The asyncio version of Gavel.
+
+    If a lock is lost, `async with` cancels its body and raises LockLost."""
 
     def __init__(self, endpoints: str | Sequence[str] | None = None, **options: Any) -> None:
         self.blocking = Gavel(endpoints, **options)

@@ -13,10 +13,10 @@ from .session import TTL, Session, clock_of_sleep, opened
 
 
 class Gavel(Config):
-    """One for a process is enough: all threads may use it, and a forked child, too.
+    """A client for one cluster. It is thread-safe and remains usable after a fork.
 
-    What is not given comes from GAVEL_ENDPOINTS, GAVEL_TOKEN_FILE, GAVEL_CA, GAVEL_CERT and GAVEL_CERT_KEY.
-    `clock` gives seconds, and has to run while the machine sleeps."""
+    Omitted arguments default to GAVEL_ENDPOINTS, GAVEL_TOKEN_FILE, GAVEL_CA, GAVEL_CERT and GAVEL_CERT_KEY.
+    `clock` returns seconds, and must advance while the machine is suspended."""
 
     def __init__(self, endpoints: str | Sequence[str] | None = None, *, token_file: str | None = None,
                  ca: str | None = None, cert: str | None = None, cert_key: str | None = None,
@@ -38,28 +38,28 @@ class Gavel(Config):
              shared: bool = False, limit: int | None = None, metadata: dict[str, Any] | None = None,
              lock_delay: float = 0, hold_at_most: float = math.inf, on_lost: OnLost = None,
              session: Session | None = None) -> Lock:
-        """Waits for the lock, or for several at once. Use it in `with`. Times are seconds.
+        """Acquires one lock, or several atomically. Use the result in `with`. Times are in seconds.
 
-        timeout       of the wait, not of the hold; 0 does not queue
-        ttl           how long a dead holder keeps others out; 15 by default
-        limit         at most so many share it
-        lock_delay    after a lapse nobody gets the lock for so long
-        hold_at_most  it then counts as lost, and lapses
-        on_lost       "exit" ends the process unless the block ends in time; a function gets a thread
-        session       in place of one of its own"""
+        timeout       maximum time to wait; 0 tries once without queueing
+        ttl           how long the lock outlives the last keep-alive; 15 by default
+        limit         maximum number of holders, which makes the lock a semaphore
+        lock_delay    how long the lock stays unavailable after the session expires
+        hold_at_most  maximum hold time, after which the lock is treated as lost and expires
+        on_lost       "exit" exits the process unless the block ends in time; a function runs on a new thread
+        session       an existing session to use instead of a new one"""
         options = LockOptions(timeout=timeout, ttl=ttl, shared=shared, limit=limit, metadata=metadata,
                               lock_delay=lock_delay, hold_at_most=hold_at_most, on_lost=on_lost,
                               session=session)
         return self._acquire(names, options, Stop())
 
-    acquire = lock  # For code without a block, which calls release().
+    acquire = lock  # For use without `with`. The caller must call release().
 
     def lead(self, name: str, value: object, **options: Any) -> Lock:
-        """Waits, as lock() does, until this one leads. The key `name` has the value while it does."""
+        """Waits to be elected leader, and stores `value` in the key `name` for the leader's term."""
         return self._lead(name, value, LockOptions(**options), Stop())
 
     def session(self, ttl: float = TTL, *, lock_delay: float = 0) -> Session:
-        """For keys that go with this process, and for hundreds of locks. Use it in `with`."""
+        """Opens a session for ephemeral keys, or for many locks to share. Use it in `with`."""
         return opened(self._context, ttl, lock_delay, False, PATIENCE, self._stop or Stop())
 
     def _until(self, stop: Stop) -> Self:
@@ -73,7 +73,7 @@ class Gavel(Config):
 
     def _lead(self, name: str, value: object, options: LockOptions, stop: Stop) -> Lock:
         if options.session or options.shared or options.limit:
-            raise ValueError('a leader shares neither its lock nor its session')
+            raise ValueError('an election cannot use a shared lock or an existing session')
         lock = self._acquire(name, options, stop)
         try:
             self._until(stop).put(name, value, guard=lock, session=lock.session)

@@ -18,7 +18,7 @@ from .session import Session, duration
 @dataclass(frozen=True)
 class Entry:
     key: str
-    value: bytes  # As it was put.
+    value: bytes  # The stored bytes, unchanged.
     content_type: str
     revision: int
     version: int
@@ -34,12 +34,12 @@ class Entry:
 @dataclass(frozen=True)
 class Change:
     key: str
-    entry: Entry | None  # None: it was deleted.
+    entry: Entry | None  # None if the key was deleted.
 
 
 @dataclass(frozen=True)
 class Reset:
-    """Forget all keys: a snapshot follows. `reason` is `start`, `compacted` or `other-cluster`."""
+    """Discard cached keys: a snapshot follows. `reason` is `start`, `compacted` or `other-cluster`."""
     reason: str
 
 
@@ -48,13 +48,13 @@ class Revision:
     """All changes of one revision, or a page of a snapshot."""
     number: int
     changes: list[Change]
-    # A later watch can go on from here. None: more of the snapshot follows.
+    # Pass this as `since` to resume the watch. It is None until the last page of a snapshot.
     position: str | None
 
 
 @dataclass(frozen=True)
 class Outcome:
-    succeeded: bool  # `then` was done, and not `otherwise`.
+    succeeded: bool  # True if `then` ran, False if `otherwise` ran.
     revision: int
     got: dict[str, Entry | None]
 
@@ -78,14 +78,14 @@ def _sent(part: Mapping[str, Any]) -> dict[str, Any]:
     if 'value' not in part:
         return dict(part)
     if 'encoding' in part:
-        raise ValueError('a value is given as bytes, without an encoding')
+        raise ValueError('the encoding field is not supported: pass the value as bytes')
     body, content_type = encoded(part['value'])
     return {'content_type': content_type, **part, 'value': base64.b64encode(body).decode(),
             'encoding': 'base64'}
 
 
 class Config:
-    """Each write is done once, however often it has to be sent. With `guard` only while that is held."""
+    """Key operations. A retried write is applied at most once. With `guard`, that lock must be held."""
 
     _context: Context
     _members: Members
@@ -103,10 +103,10 @@ class Config:
 
     def put(self, key: str, value: object, *, if_revision: int | None = None, guard: Lock | None = None,
             session: Session | None = None, content_type: str | None = None) -> int:
-        """Gives the revision. Bytes and text are stored as they are, anything else as JSON.
+        """Stores a value and returns the revision. Values other than bytes and str are encoded as JSON.
 
-        Raises Conflict unless the key is at `if_revision`; 0 asks that there is none.
-        With `session` the key goes when that ends."""
+        With `if_revision`, raises Conflict unless the key is at that revision; 0 means it must not exist.
+        With `session`, the key is deleted when that session expires or is closed."""
         body, own_type = encoded(value)
         target = f'/v1/config/{quote(key)}' + (f'?session={session.id}' if session else '')
         request = Request('PUT', target, body, {'Content-Type': content_type or own_type})
@@ -114,7 +114,7 @@ class Config:
 
     def delete(self, key: str, *, if_revision: int | None = None, guard: Lock | None = None,
                recursive: bool = False) -> bool:
-        """False: there was nothing."""
+        """Deletes a key. Returns False if it did not exist."""
         target = f'/v1/config/{quote(key)}' + ('?recursive=true' if recursive else '')
         try:
             self._write(Request('DELETE', target), if_revision, guard)
@@ -125,13 +125,13 @@ class Config:
         return True
 
     def entries(self, prefix: str = '') -> Iterator[Entry]:
-        """All as of one revision, read page by page."""
+        """Yields all keys with the prefix, at a single revision. They are fetched in pages."""
         for page in self._pages(prefix, self._stop or Stop()):
             yield from map(_entry, page['items'])
 
     def transact(self, conditions: Sequence[Mapping[str, Any]], then: Sequence[Mapping[str, Any]],
                  otherwise: Sequence[Mapping[str, Any]] = (), *, guard: Lock | None = None) -> Outcome:
-        """The parts are those of the HTTP API, with values as put() takes them."""
+        """Runs a transaction. Conditions and operations are as in the HTTP API, and values as in put()."""
         parts = {'if': conditions, 'then': then, 'else': otherwise}
         document = {name: [_sent(each) for each in part] for name, part in parts.items()}
         answer = self._write(with_json('POST', '/v1/transactions?values=base64', document), None, guard)
@@ -146,7 +146,9 @@ class Config:
         return Outcome(answer['succeeded'], answer['revision'], got)
 
     def watch(self, prefix: str = '', *, since: str | None = None) -> Iterator[Reset | Revision]:
-        """Reset and a snapshot, then each change once, through any outage. `since`: a `position`."""
+        """Yields a Reset and a snapshot, then each change exactly once, reconnecting as needed.
+
+        To resume an earlier watch, pass the `position` of a Revision as `since`."""
         return self._watch(prefix, since, Stop())
 
     def _write(self, request: Request, if_revision: int | None, guard: Lock | None) -> Any:

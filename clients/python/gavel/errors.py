@@ -1,9 +1,9 @@
-"""What goes wrong."""
+"""The exceptions that the client raises."""
 from typing import Any
 
 
 class GavelError(Exception):
-    """`code` is the cluster's, such as `bad-name`. `problem` is its whole answer."""
+    """The base exception. `code` is an error code such as `bad-name`, and `problem` the response body."""
 
     def __init__(self, code: str, detail: str, status: int = 0, problem: dict[str, Any] | None = None):
         super().__init__(code, detail)
@@ -14,11 +14,11 @@ class GavelError(Exception):
 
 
 class Unavailable(GavelError):
-    """No member could serve in time. A write may have been done."""
+    """No member completed the request in time. A write may have been applied."""
 
 
 class Conflict(GavelError):
-    """The condition of a write does not hold."""
+    """The precondition of a write failed."""
 
 
 class LockTimeout(GavelError, TimeoutError):
@@ -26,8 +26,8 @@ class LockTimeout(GavelError, TimeoutError):
 
 
 class LockLost(GavelError):
-    """Another may hold the lock, now or soon."""
+    """The lock was lost: another client may hold it now, or soon."""
 
 
 class Cancelled(GavelError):
-    """Within the package: nobody waits for the answer any more."""
+    """Internal: the caller cancelled the request."""

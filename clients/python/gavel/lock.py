@@ -33,15 +33,15 @@ class LockOptions:
 
     def __post_init__(self) -> None:
         if self.session and (self.ttl or self.lock_delay or self.hold_at_most < math.inf):
-            raise ValueError('ttl, lock_delay and hold_at_most need a session of the lock alone')
+            raise ValueError('ttl, lock_delay and hold_at_most cannot be used with an existing session')
         if self.session and self.session.is_of_one_lock:
-            raise ValueError('that session belongs to one lock, and ends with it')
+            raise ValueError('this session belongs to a single lock: open a shared one with session()')
         if self.on_lost not in (None, 'exit') and not callable(self.on_lost):
-            raise ValueError('on_lost is "exit" or a function')
+            raise ValueError('on_lost must be "exit" or a function')
 
 
 class Lock:
-    """Any thread may use and release it. `with` releases it, and raises LockLost if it was lost before."""
+    """A held lock. It is thread-safe. `with` releases it, and raises LockLost if it was lost."""
 
     def __init__(self, members: Members, session: Session, names: list[str], token: int,
                  options: LockOptions) -> None:
@@ -58,7 +58,7 @@ class Lock:
     def __enter__(self) -> Self:
         with self.session.changed:
             if self._was_entered:
-                raise RuntimeError('a lock serves one block: call lock() for each')
+                raise RuntimeError('a Lock can be entered only once: call lock() for each block')
             self._was_entered = True
         try:
             self.check()
@@ -73,16 +73,16 @@ class Lock:
             raise self._loss()
 
     def check(self) -> None:
-        """Raises LockLost unless nobody else can hold the lock. It asks nobody, so call it often."""
+        """Raises LockLost unless the lock is certainly still held. It sends no request, so it is cheap."""
         if self.session.is_inherited():
-            raise LockLost('lock-lost', 'a forked child holds no lock')
+            raise LockLost('lock-lost', 'a forked child does not hold the locks of its parent')
         with self.session.changed:
             self._judge()
             if self._why or self._is_released:
                 raise self._loss()
 
     def confirm(self) -> None:
-        """The same, and asks the cluster whether the token is live."""
+        """Like check(), but also verifies the fencing token with the cluster."""
         for name in self.names:
             self.check()
             target = f'/v1/locks/{quote(name)}?token={self.token}&session={self.session.id}'
@@ -96,7 +96,7 @@ class Lock:
         self.check()
 
     def release(self) -> bool:
-        """Raises nothing. False: the lock had been lost."""
+        """Releases the lock. Returns False if it had been lost, and never raises."""
         if self.session.is_inherited():
             return True
         with self.session.changed:
@@ -114,17 +114,17 @@ class Lock:
                 self.session.forget(self.names)
                 if self._has_own_session:
                     self.session.close()
-        self._why = self._why or ('' if was_held else 'it was taken away')
+        self._why = self._why or ('' if was_held else 'the lock was revoked')
         return not self._why
 
     def when_lost(self, listener: Callable[[LockLost], object]) -> None:
-        """Calls it once, on another thread; at once if the lock is lost already."""
+        """Calls `listener` once, on another thread, when the lock is lost or if it already is."""
         with self.session.changed:
             self._listeners.append(listener)
             self._tell_listeners()
 
     def guard(self) -> str:
-        """The value of `Gavel-Lock`, with which the cluster does a write only while this is held."""
+        """Returns the `Gavel-Lock` header value that makes a write conditional on this lock."""
         return f'{quote(self.names[0])};token={self.token};session={self.session.id}'
 
     @contextlib.contextmanager
@@ -134,7 +134,7 @@ class Lock:
             yield
         except LockLost:
             with self.session.changed:
-                self.lose('it was taken away', EXIT - self.session.age())
+                self.lose('the lock was revoked', EXIT - self.session.age())
             raise
 
     def lose(self, why: str, left: float) -> None:
@@ -162,7 +162,7 @@ class Lock:
             self.session.judge()
         if time.monotonic() >= self._ends_at:
             self._ends_at = math.inf
-            self.lose('it was held for longer than hold_at_most', EXIT - self.session.age())
+            self.lose('the lock was held for longer than hold_at_most', EXIT - self.session.age())
             self.session.give_up()
 
     def _tell_listeners(self) -> None:
@@ -170,4 +170,4 @@ class Lock:
             threading.Thread(target=self._listeners.pop(), args=(self._loss(),), daemon=True).start()
 
     def _loss(self) -> LockLost:
-        return LockLost('lock-lost', f'{", ".join(self.names)}: {self._why or "it was released"}')
+        return LockLost('lock-lost', f'{", ".join(self.names)}: {self._why or "the lock was released"}')

@@ -60,7 +60,7 @@ class Stop:
 
     def pause(self, seconds: float) -> None:
         if self.event.wait(max(seconds, 0)):
-            raise Cancelled('cancelled', 'nobody waits for it any more')
+            raise Cancelled('cancelled', 'the call was cancelled')
 
     @contextlib.contextmanager
     def watching(self, watched: socket.socket) -> Iterator[None]:
@@ -114,11 +114,11 @@ class Endpoint:
 
     @staticmethod
     def parse(text: str, scheme: str) -> 'Endpoint':
-        if text.startswith('unix:/'):
-            return Endpoint(text, 'unix', '/' + text.removeprefix('unix:').lstrip('/'), 0)
+        if text.lower().startswith('unix:/'):
+            return Endpoint(text, 'unix', '/' + text[len('unix:'):].lstrip('/'), 0)
         parts = urlsplit(text if '://' in text else f'{scheme}://{text}')
         if parts.scheme not in ('http', 'https') or not parts.hostname or parts.path.strip('/'):
-            raise ValueError(f'{text!r} is no endpoint such as http://HOST:PORT or unix:/PATH')
+            raise ValueError(f'invalid endpoint {text!r}: expected http://HOST:PORT or unix:/PATH')
         return Endpoint(text, parts.scheme, parts.hostname, parts.port or 7400)
 
     def is_private(self) -> bool:
@@ -143,7 +143,7 @@ class Members:
         has_tls = bool(self._ca or self._cert)
         if endpoints is None:
             if environment('GAVEL_CLUSTER'):
-                raise ValueError('GAVEL_CLUSTER is only for the command line: give the endpoints')
+                raise ValueError('client libraries do not support GAVEL_CLUSTER: pass the endpoints')
             has_socket = not has_tls and os.path.exists(OWN_SOCKET)
             own = f'unix:{OWN_SOCKET}' if has_socket else '127.0.0.1'
             endpoints = environment('GAVEL_ENDPOINTS') or own
@@ -151,9 +151,9 @@ class Members:
         self.endpoints = [Endpoint.parse(text.strip(), 'https' if has_tls else 'http')
                           for text in texts if text.strip()]
         if not self.endpoints:
-            raise ValueError('there is no endpoint')
+            raise ValueError('no endpoints were given')
         if self._token_file and not all(each.is_private() for each in self.endpoints):
-            raise ValueError('a token goes only over TLS, or to this machine')
+            raise ValueError('an access token requires an https://, unix: or loopback endpoint')
         self.revision = 0  # The highest Gavel-Revision received. A race may leave it lower, which is safe.
         self._present = 0
         self._idle: list[list[tuple[http.client.HTTPConnection, float]]] = [[] for _ in self.endpoints]
@@ -294,7 +294,7 @@ class Members:
         except (OSError, UnicodeError) as error:
             raise GavelError('bad-file', f'{self._token_file}: {error}') from None
         if not (token.isascii() and token.isprintable()):
-            raise GavelError('bad-file', f'{self._token_file} holds more than a token')
+            raise GavelError('bad-file', f'{self._token_file} must contain only an access token, on one line')
         return {'Authorization': f'Bearer {token}'}
 
 
@@ -311,7 +311,7 @@ def _is_open(idle: socket.socket) -> bool:
 def _judged(answer: Answer, endpoint: Endpoint) -> Answer:
     # Another server's 404 must not pass for a missing key, nor its 200 for a keep-alive.
     if 'Gavel-Revision' not in answer.headers:
-        raise Unavailable(f'http-{answer.status}', f'{endpoint.url} answers, but not as a member of Gavel')
+        raise Unavailable(f'http-{answer.status}', f'{endpoint.url} responded, but is not a Gavel member')
     if answer.status < 300:
         return answer
     problem: dict[str, Any] = {}

@@ -87,7 +87,7 @@ class Sequencer:
                 if is_reused or is_unknown:
                     client.replace()
                 if is_unknown:
-                    detail = 'the cluster cannot tell whether it executed the write'
+                    detail = 'the write may have been applied, but the cluster no longer has its result'
                     raise Unavailable('outcome-unknown', detail, error.status, error.problem) from None
                 request.rejections = request.attempts
                 if time.monotonic() >= end:

@@ -48,12 +48,12 @@ def _attempt_limit(ttl: float) -> float:
 
 
 class Session:
-    """Kept alive by a thread of its own until close(). A second thread tells its locks of their loss."""
+    """A session. One thread sends keep-alives until close(), and another reports lost locks."""
 
     def __init__(self, context: Context, id: str, ttl: float, is_of_one_lock: bool, confirmed: Stamp,
                  round_trip: float) -> None:
         if ttl < 5:
-            log.warning('a TTL of %g s may not outlast the election of a leader', ttl)
+            log.warning('a TTL of %g s may expire during a leader election', ttl)
         self.id, self.ttl, self._pid = id, ttl, os.getpid()
         self._members, self._clock = context.members, context.clock
         self.is_of_one_lock = is_of_one_lock
@@ -78,14 +78,16 @@ class Session:
         self.close()
 
     def close(self) -> bool:
-        """Ends it, with its locks and keys, and raises nothing. False: somebody else had ended it."""
+        """Closes the session, which releases its locks and deletes its ephemeral keys.
+
+        Returns False if it had already expired or been closed by another client. It never raises."""
         if self.is_inherited():
             return True
         with self.changed:
             if self._is_closed:
                 return True
             self._is_closed = True
-            self._end('its session was closed')
+            self._end('the session was closed')
         self._keeping.set()
         return self._tidy(Request('DELETE', f'/v1/sessions/{self.id}')) is not False
 
@@ -118,7 +120,8 @@ class Session:
     def claiming(self, names: list[str], stop: Stop) -> Iterator[None]:
         with self.changed:
             if taken := [name for name in names if name in self._claims]:
-                raise GavelError('already-held', f'session {self.id} has {taken[0]}, or waits for it')
+                raise GavelError('already-held',
+                                 f'session {self.id} already holds or is waiting for {taken[0]}')
             self._claims.update(dict.fromkeys(names, stop))
         try:
             yield
@@ -168,8 +171,8 @@ class Session:
         except GavelError as error:
             if error.status in (404, 409):
                 return request.attempts > 1
-            log.warning('%s %s failed, so a keep-alive or the TTL has to do it: %s', request.method,
-                        request.target, error)
+            log.warning('%s %s failed; a later keep-alive or session expiry will clean up: %s',
+                        request.method, request.target, error)
             return None
         return True
 
@@ -207,7 +210,7 @@ class Session:
             log.debug('a keep-alive of %s failed: %s', self.id, error)
             if isinstance(error, GavelError) and error.code == 'session-not-found':
                 with self.changed:
-                    self._end('its session has ended, or an operator has asked for the lock')
+                    self._end('the session expired or was closed, or an administrator requested the lock')
             return False
         with self.changed:
             self.judge()
@@ -228,7 +231,7 @@ class Session:
                 if name in held:
                     claim.interrupt()  # The member at which it waits may be frozen.
             elif is_whole and answer['revision'] >= claim.token and held.get(name) != claim.token:
-                claim.lose(f'{name} was taken away', EXIT - self.age())
+                claim.lose(f'{name} was revoked', EXIT - self.age())
         strays = {name: token for name, token in held.items() if name not in self._claims}
         self._released = {
             name: token for name, token in self._released.items()
@@ -244,7 +247,7 @@ class Session:
                 self.judge()
                 age = self.age()
                 if age >= JEOPARDY and not was_in_jeopardy and self._locks():
-                    warning = ('session %s is in jeopardy: no keep-alive is confirmed', self.id)
+                    warning = ('session %s may expire: keep-alives are not being confirmed', self.id)
                     threading.Thread(target=log.warning, args=warning, daemon=True).start()
                 was_in_jeopardy = age >= JEOPARDY
                 ahead = [(mark - age) * self.ttl for mark in (JEOPARDY, LOST) if mark > age]

@@ -59,7 +59,8 @@ def test_an_audit_that_cannot_be_written_raises_an_alarm_and_stops_service_if_to
         for member in lenient, strict:
             (member.volume / 'audits').rename(member.volume / 'rotated')
             member.send(signal.SIGHUP)
-            await_that('an alarm stands', lambda: 'audit cannot' in str(cluster.status(member)['alarms']))
+            await_that('an alarm stands', lambda: any(
+                each['code'] == 'audit-unwritable' for each in cluster.status(member)['active_alarms']))
         app.call('PUT', 'config/a', 1, X_Request_Id='meanwhile')
         assert app.at(strict).ask('PUT', 'config/a', 2).json()['code'] == 'audit-failed'
         assert app.at(strict).call('GET', 'config/a') == 1
@@ -93,11 +94,11 @@ def test_a_stop_waits_for_the_reader_of_a_pipe_or_counts_what_is_lost(run: Run) 
                     assert member.ask('PUT', '/v1/config/a').ok
 
                 member.send(signal.SIGTERM)
-                await_that('it has stopped', lambda: 'stopped' in member.log())
+                await_that('it has stopped', lambda: 'event=stopped' in member.log())
 
                 assert not reads or reader.read().count(b'"event":"write"') == 600
                 assert member.wait() == 0
-            assert ('the audit loses its last lines' in member.log()) != reads
+            assert ('event=audit-records-lost' in member.log()) != reads
 
 
 def test_a_check_of_the_options_looks_at_the_place_of_the_audit(run: Run) -> None:

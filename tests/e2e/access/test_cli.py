@@ -23,15 +23,15 @@ def test_an_operator_gives_rights_and_is_told_why(run: Run) -> None:
         assert 'no: ci lacks' in cluster.gavel('sudo access can ci break deploy/web', 1)
         for line in 'put app/a 1', 'lock deploy/web -- gavel get app/a':
             cluster.gavel(line, GAVEL_TOKEN_FILE='ci.token')
-        assert 'lacks write' in cluster.gavel('put b 1', 125, GAVEL_TOKEN_FILE='ci.token')
-        assert 'only what you may read' in cluster.gavel('--token-file ci.token ls')
+        assert 'lacks the permission write' in cluster.gavel('put b 1', 125, GAVEL_TOKEN_FILE='ci.token')
+        assert 'omits entries' in cluster.gavel('--token-file ci.token ls')
         completing = [str(run.programs / 'gavel'), '__complete', 'bash', ' ', 'gavel get app/']
         assert b'app/a' in subprocess.check_output(completing, env={
             **cluster.environment(), 'GAVEL_TOKEN_FILE': str(cluster.folder / 'ci.token')})
-        assert 'may read the members' in cluster.gavel('doctor', 125)
+        assert 'permission to read the member list' in cluster.gavel('doctor', 125)
         told = cluster.gavel('sudo doctor -o json')
         assert 'not-asked' in told and 'member-unreachable' not in told
-        assert 'no token' in cluster.gavel('get app/a', 125)
+        assert 'no access token' in cluster.gavel('get app/a', 125)
         assert 'ci' in cluster.gavel('sudo policy rm deployers', 125)
         assert cluster.gavel('sudo token create ci --file -').startswith('gavel_')
 
@@ -42,16 +42,16 @@ def test_status_and_top_tell_of_access(run: Run) -> None:
             return [line.split()[-1] for line in cluster.gavel('sudo status -o table').splitlines()[:2]]
 
         cluster.start()
-        assert 'ACCESS' not in last_column() and 'refused' not in cluster.gavel('sudo top -o table')
+        assert 'ACCESS' not in last_column() and 'denied' not in cluster.gavel('sudo top -o table')
         cluster.switch_on()
         assert last_column() == ['ACCESS', 'open']
         for _ in range(2):
-            assert 'nobody in the last' in cluster.gavel('sudo access status')
+            assert 'no clients in the last' in cluster.gavel('sudo access status')
         cluster.narrow()
         assert last_column() == ['ACCESS', 'on']
         for _ in range(3):
             assert cluster.anonymous.ask('GET', 'config').status == 403
-        assert ' 3 refused' in (told := cluster.gavel('sudo top -o table')), told
+        assert ' 3 denied' in (told := cluster.gavel('sudo top -o table')), told
         # It looks twice, and tries the port without a token only once.
         port = cluster.environment()['GAVEL_ENDPOINTS']
         assert json.loads(cluster.gavel(f'sudo --endpoint {port} top -o json'))['refusals'] == 4
@@ -123,10 +123,11 @@ def test_a_watch_tells_that_it_sees_a_part_and_takes_no_hidden_key_for_deleted(r
         with subprocess.Popen('timeout 60 gavel --token-file token watch "" --snapshot --count=3 -o jsonl',
                               shell=True, env=cluster.environment(), cwd=cluster.folder,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as watch:
-            assert watch.stdout and 'only what you may read' in watch.stdout.readline()
+            assert watch.stdout and 'omits entries' in watch.stdout.readline()
             assert '"a"' in watch.stdout.readline() and 'bookmark' in watch.stdout.readline()
             cluster.allow('app', {'config': 'b', 'allow': ['read']})
-            assert 'more or less' in watch.stdout.readline() and '"b"' in watch.stdout.readline()
+            assert 'permissions on the watched' in watch.stdout.readline()
+            assert '"b"' in watch.stdout.readline()
             assert 'bookmark' in watch.stdout.readline()
             cluster.root.call('DELETE', 'config/a')
             cluster.allow('app', {'config': 'a', 'allow': ['read']})
@@ -142,7 +143,7 @@ def test_a_command_is_stopped_at_the_keep_alive_after_its_identity_was_thrown_ou
             f'gavel --endpoint unix:{socket_of(cluster.members[0])} identity set app --no-policies --now\n'
             'sleep 60')
         told = cluster.gavel('--token-file token lock a --ttl 6s -- sh job', 122)
-        assert 'jeopardy' not in told and 'could not end' not in told, told
+        assert 'at risk' not in told and 'could not end' not in told, told
 
 
 def test_a_break_is_not_missed_by_a_holder_that_has_lost_its_right(run: Run) -> None:

@@ -40,7 +40,7 @@ def test_no_write_and_no_lock_is_lost_on_the_way(run: Run) -> None:
             let_them_write()
             assert '127.0.0.1 in the last 10 minutes' in cluster.gavel('sudo access status')
             assert 'anonymous-open' in cluster.gavel('sudo doctor -o json')
-            await_that('it is logged', lambda: 'anonymous may still do' in cluster.members[0].log())
+            await_that('it is logged', lambda: 'code=anonymous-unrestricted' in cluster.members[0].log())
             app = cluster.enrol('app', ALL_KEYS, ALL_LOCKS)
             for writer in writers:
                 writer.token = app.token

@@ -55,7 +55,7 @@ def test_nobody_with_the_list_joins_a_lone_host_that_has_the_same_first_token(ru
         outsider.start()
         (cluster.folder / 'pipe').write_text(file.read_text())  # It can be read only once.
 
-        await_that('it waits', lambda: 'it is a cluster of one' in outsider.log(), 20)
+        await_that('it waits', lambda: 'it is a single-member cluster' in outsider.log(), 20)
 
 
 def test_a_founder_reads_its_first_token_from_a_pipe(run: Run) -> None:
@@ -115,7 +115,8 @@ def test_a_cluster_in_use_is_not_closed_by_the_option_of_a_member_that_lags(run:
         strict.options.append('--require-access=true')
         strict.start()
         assert strict.comes_to('/livez')
-        await_that('it says why', lambda: 'keeps this member closed' in str(cluster.status(strict)['alarms']))
+        await_that('it says why', lambda: any(
+            each['code'] == 'access-control-required' for each in cluster.status(strict)['active_alarms']))
         assert cluster.root.call('POST', 'access/enable')['changed']
         assert cluster.root.at(strict).call('GET', 'access')['enabled']
         assert strict.ask('GET', '/v1/config/a').status == 503 and cluster.anonymous.ask('GET', 'config/a').ok

@@ -19,7 +19,7 @@ def test_the_lock_is_kept_for_what_the_command_leaves_behind(run: Run) -> None:
     with Desk(run) as desk:
         holder = desk.start('gavel', 'lock', 'a', '--', 'sh', '-c', 'sleep 30 & echo $! >left; exit 7')
         left = desk.pid_in('left')
-        assert holder.stdout and b'the lock is kept' in holder.stdout.readline() and desk.is_held('a')
+        assert holder.stdout and b'holding the lock' in holder.stdout.readline() and desk.is_held('a')
         os.kill(left, signal.SIGTERM)
         assert holder.wait(20) == 7 and not desk.is_held('a')
 
@@ -58,7 +58,8 @@ def test_a_break_ends_a_command_with_a_long_ttl_and_its_own_release_does_not(run
         broken = [hold('b', 'gavel locks break b --reason=test'),
                   hold('c', f'{take_another}; gavel locks break c --reason=test')]
         for holder in broken:
-            assert b'somebody broke it' in holder.communicate(timeout=30)[0] and holder.returncode == 122
+            said = holder.communicate(timeout=30)[0]
+            assert b'another client broke the lock' in said and holder.returncode == 122, said
         (desk.folder / 'end').touch()
         assert releaser.wait(20) == 0
 
@@ -149,7 +150,7 @@ def test_an_ignored_term_leaves_the_exit_code_of_a_command_that_has_ended(run: R
     with Desk(run) as desk:
         holder = desk.start('env', '--ignore-signal=TERM', 'gavel', 'lock', 'a', '--', 'sh', '-c',
                             '(trap "exit" USR1; while :; do sleep 0.1; done) & exit 7')
-        assert holder.stdout and b'the lock is kept' in holder.stdout.readline()
+        assert holder.stdout and b'holding the lock' in holder.stdout.readline()
         holder.send_signal(signal.SIGTERM)
         status = Path(f'/proc/{holder.pid}/status')
         await_that('gavel has taken it', lambda: 'ShdPnd:\t0000000000000000' in status.read_text())
@@ -176,7 +177,7 @@ def test_files_that_windows_saves_are_read_as_the_same_text(run: Run) -> None:
 def test_a_put_without_any_value_says_that_it_empties_the_key(run: Run) -> None:
     with Desk(run) as desk:
         code, said = desk.run('gavel', 'put', 'k')
-        assert code == 0 and b'putting an empty value' in said
+        assert code == 0 and b'storing an empty value' in said
         assert b'empty' not in desk.run('gavel', 'put', 'k', '')[1]
 
 
@@ -220,7 +221,7 @@ def test_the_user_is_told_when_no_member_says_whether_the_lock_was_broken(run: R
                   f'while grep -h ^State: /proc/{desk.member.process.pid}/task/*/status | grep -qv stopped; '
                   'do :; done')
         code, said = desk.run('gavel', 'lock', 'a', '--ttl=1h', '--', 'sh', '-c', f'{freeze}; exit 7')
-        assert code == 7 and b'cannot tell whether a was broken' in said, said
+        assert code == 7 and b'cannot determine whether a was broken' in said, said
 
 
 def test_an_edit_that_is_told_to_end_puts_nothing_though_its_editor_saves(run: Run) -> None:
@@ -231,5 +232,5 @@ def test_an_edit_that_is_told_to_end_puts_nothing_though_its_editor_saves(run: R
             edit = desk.start('EDITOR=exec sh save', f'TMPDIR={desk.folder}', 'gavel', 'edit', 'k')
             desk.pid_in('editor')
             edit.send_signal(number)
-            assert b'is kept in' in edit.communicate(timeout=20)[0] and edit.returncode != 0
+            assert b'edits are saved in' in edit.communicate(timeout=20)[0] and edit.returncode != 0
             assert desk.ask('GET', '/v1/config/k').status == 404

@@ -32,7 +32,7 @@ def test_control_c_ends_what_the_command_left_behind(run: Run) -> None:
     with Desk(run) as desk:
         terminal = Terminal(desk, 'gavel', 'lock', 'a', '--', 'sh', '-c', 'sleep 60 & echo $! >left')
         left = desk.pid_in('left')
-        terminal.expect('the lock is kept')
+        terminal.expect('holding the lock')
         terminal.type('\x03')
         assert terminal.process.wait(20) == -signal.SIGINT
         assert not lives(left) and not desk.is_held('a')
@@ -151,4 +151,4 @@ def test_top_gives_the_screen_back_while_it_is_stopped(run: Run) -> None:
         terminal.expect('\x1b[?1049h')
 
         dumb = Terminal(desk, 'env', 'TERM=dumb', 'gavel', 'top')
-        assert dumb.process.wait(20) == 0 and b'leads' in dumb.shown() and b'\x1b' not in dumb.shown()
+        assert dumb.process.wait(20) == 0 and b'leader n1' in dumb.shown() and b'\x1b' not in dumb.shown()

@@ -98,7 +98,7 @@ def test_another_web_server_does_not_pass_for_a_member(run: Run) -> None:
         endpoint = serve(desk)
         for command in 'get', 'watch':
             code, said = desk.run('gavel', endpoint, command, 'k')
-            assert code == 125 and b'no Gavel server' in said, said[:200]
+            assert code == 125 and b'not a Gavel server' in said, said[:200]
         assert desk.ask('PUT', '/v1/config/k', b'v').ok
         assert desk.run('gavel', endpoint, f'--endpoint=127.0.0.1:{desk.port}', 'get', 'k') == (0, b'v')
 
@@ -125,8 +125,8 @@ def test_a_write_whose_answer_was_lost_is_not_said_to_be_undone(run: Run) -> Non
             writer = desk.start(*put)
             link = server.accept()[0]
         link.close()
-        assert b'the write may have been done' in writer.communicate(timeout=60)[0]
-        assert b'may have been done' not in desk.run(*put)[1]
+        assert b'the write may have been applied' in writer.communicate(timeout=60)[0]
+        assert b'may have been applied' not in desk.run(*put)[1]
 
 
 def test_a_backup_waits_for_its_turn(run: Run) -> None:
@@ -172,7 +172,7 @@ def test_how_an_editor_saves_a_text_is_no_change(run: Run) -> None:
                              ('{}', b'\xef\xbb\xbf{}\n')]:
             assert desk.run('gavel', 'put', 'k', value)[0] == 0
             (desk.folder / 'saved').write_bytes(saved)
-            assert b'nothing was changed' in desk.run('EDITOR=cp saved', 'gavel', 'edit', 'k')[1], saved
+            assert b'no changes' in desk.run('EDITOR=cp saved', 'gavel', 'edit', 'k')[1], saved
         assert desk.ask('PUT', '/v1/config/bytes', b'hi').ok
         assert desk.run('gavel', 'put', 'web', 'a', '--content-type=text/plain;charset=UTF-8')[0] == 0
         for key, saved, kept in [('bytes', b'\xff\xfe\1\0', b'\xff\xfe\1\0'),

@@ -3,7 +3,6 @@ import os
 import re
 import shutil
 import subprocess
-import textwrap
 from pathlib import Path
 
 import pytest
@@ -20,7 +19,7 @@ MODULE = 'gavel.invalid/gavel.git/clients/go'
 
 def example_of(language: str) -> str:
     section = (ROOT / 'docs/clients.md').read_text().split(f'\n## {language}\n')[1]
-    return textwrap.dedent(re.findall(r'(?:^    .*\n(?:\n(?=    ))?)+', section, re.M)[0])
+    return re.findall(rf'^```{language.lower()}\n(.*?)^```$', section, re.M | re.S)[0]
 
 
 def does(stage: Stage, folder: Path, *command: object, **environment: str) -> str:

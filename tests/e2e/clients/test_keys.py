@@ -250,7 +250,7 @@ def test_a_client_comes_by_tls_with_a_token_or_by_the_socket(stage: Stage) -> No
     puppet = stage.puppet(GAVEL_TOKEN_FILE=str(token), **files)
     puppet.hold(ttl=3)
     assert puppet.ask('get', 'b', key='a')['error'] == 'forbidden'
-    local = stage.puppet(GAVEL_ENDPOINTS=at_socket)
+    local = stage.puppet(GAVEL_ENDPOINTS=at_socket.replace('unix:', 'UNIX:'))
     local.tell('hold', names=['deploy'], timeout=4)
     assert local.take('ended')['error'] == 'timeout' and puppet.end() is None
 
@@ -259,3 +259,9 @@ def test_a_client_comes_by_tls_with_a_token_or_by_the_socket(stage: Stage) -> No
     assert 'certificate' in distrusting.take('ended')['message']
     careless = stage.puppet(GAVEL_ENDPOINTS='http://gavel.invalid', GAVEL_TOKEN_FILE=str(token))
     await_that('a token in plain is refused', lambda: careless.process.poll(), 20)
+
+
+@in_each_language
+def test_the_scheme_of_an_endpoint_is_case_insensitive(stage: Stage) -> None:
+    puppet = stage.puppet(GAVEL_ENDPOINTS=f'HTTP://127.0.0.1:{stage.cluster.members[0].port}')
+    assert 'error' not in puppet.ask('put', key='k', value='')

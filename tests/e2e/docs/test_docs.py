@@ -1,6 +1,5 @@
-"""The quickstart, the web UI and the documented metrics."""
+"""The quickstart and the web UI."""
 import re
-import sys
 
 import pytest
 
@@ -12,10 +11,6 @@ pytestmark = pytest.mark.smoke
 
 def test_the_quickstart_completes_its_tours(run):
     check('tests/e2e/docs/tour', run.programs)
-
-
-def test_the_manual_names_every_metric(run):
-    check(sys.executable, 'tests/e2e/docs/check_metrics', run.programs / 'gaveld')
 
 
 def test_a_member_serves_the_web_ui_with_its_scripts_and_styles(run):

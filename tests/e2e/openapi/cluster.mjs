@@ -38,7 +38,7 @@ export async function cluster(gavel) {
         endpoints,
         socket: `unix:${folder.exec(printed)[1]}/n1.run/gavel/gaveld.sock`,
         async allLive() {
-            if (/was ended|exited/.test(printed)) throw new Error(`a member ended: ${printed}`);
+            if (/was terminated|exited/.test(printed)) throw new Error(`a member ended: ${printed}`);
             for (const endpoint of endpoints) {
                 if (!await succeeds(endpoint, '/readyz')) throw new Error(`${endpoint} is not ready any more`);
             }

@@ -32,7 +32,7 @@ def test_only_a_whole_backup_replaces_the_oldest_ones(run: Run) -> None:
         assert gavel(cluster, 'backup', str(shelf), '--keep=1').code == 125
         assert names_in(shelf) == {oldest, old, future, *foreign}
         cluster.start()
-        assert 'needs a folder' in gavel(cluster, 'backup', str(shelf / 'none'), '--keep=1').err
+        assert 'requires a directory' in gavel(cluster, 'backup', str(shelf / 'none'), '--keep=1').err
 
         for keep, left in ((2, {old, future}), (1, {future})):
             fresh = json.loads(gavel(cluster, '-o', 'json', 'backup', str(shelf), f'--keep={keep}').out)

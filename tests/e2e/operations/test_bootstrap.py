@@ -1,4 +1,4 @@
-"""docs/operating.md, "A cluster": directories that give way to other options, and one list for all."""
+"""Bootstrap: directories that give way to other options, and one list for all."""
 import os
 import shutil
 import signal
@@ -107,7 +107,7 @@ def test_founders_that_have_met_give_way_only_to_a_new_list(run: Run) -> None:
         for member in (first, second):
             member.options = [right.replace(f':{third.peer_port}', ':9')]
             member.start()
-        await_that('two have met', lambda: all('connected to member' in m.log() for m in (first, second)))
+        await_that('two have met', lambda: all('event=peer-connected' in m.log() for m in (first, second)))
         cluster.stop()
         assert not is_dispensable(first)
 
@@ -125,7 +125,7 @@ def test_founders_that_all_had_one_mistyped_address_take_the_right_list(run: Run
         for member in cluster.members:
             member.options = [right.replace(f':{third.peer_port}', ':9')]
             member.start()
-        await_that('it has met all', lambda: 'met every initial member' in third.log())
+        await_that('it has met all', lambda: 'event=bootstrap-connected' in third.log())
         cluster.stop()
         for member in cluster.members:
             member.options = [right]
@@ -143,7 +143,7 @@ def test_nobody_with_the_list_joins_a_host_that_is_still_alone(run: Run) -> None
             first.start()
             outsider.start()
             assert first.comes_to('/livez')
-            await_that('it waits', lambda: 'it is a cluster of one' in outsider.log())
+            await_that('it waits', lambda: 'it is a single-member cluster' in outsider.log())
 
         run_alone(second, start_others)
         cluster.members.append(outsider)
@@ -160,7 +160,7 @@ def test_a_lone_member_with_join_serves_alone_only_where_nobody_answers(run: Run
         for member in (used, unused):
             member.options = [f'--join=http://127.0.0.1:{member.port},http://127.0.0.1:{other.port}']
             member.start()
-            assert member.serves() and 'it serves alone' in member.log()
+            assert member.serves() and 'continuing as a single-member cluster' in member.log()
             member.stop()
 
         cluster.start()
@@ -207,7 +207,7 @@ def test_with_one_list_founders_found_and_a_lost_one_joins(run: Run) -> None:
         assert all(member.serves() for member in cluster.members[:2])
 
         lost.start()
-        assert lost.wait() == 1 and 'says no' in lost.log() and not os.listdir(lost.directory)
+        assert lost.wait() == 1 and 'rejected the request' in lost.log() and not os.listdir(lost.directory)
         remove(cluster, lost)
         cluster.start()
         await_that('it votes', lambda: lost.status()['role'] != 'learner')
@@ -232,7 +232,7 @@ def test_a_lost_founder_joins_though_it_reached_nobody_at_its_start(run: Run) ->
 
         for member in cluster.members[:2]:
             member.start()
-        assert lost.wait() == 1 and 'its next start joins' in lost.log()
+        assert lost.wait() == 1 and 'will join the cluster at its next start' in lost.log()
         cluster.start()
         cluster.expect_whole()
 
@@ -243,7 +243,7 @@ def test_the_check_judges_options_beside_the_member_that_runs(run: Run) -> None:
         assert check(member, '--name=n1', *member.options) == (0, '') and not member.directory.exists()
         join = f'--join=https://127.0.0.1:{member.port}'
         assert 'none.crt' in check(member, join, f'--join-ca={member.volume}/none.crt')[1]
-        assert 'nobody can dial' in check(member, join, '--peer-advertise=0.0.0.0:1')[1]
+        assert 'the wildcard address' in check(member, join, '--peer-advertise=0.0.0.0:1')[1]
         assert check(member, '--name=n7', *member.options)[0] == 78
         cluster.start()
         boot = member.status()['boot']
@@ -253,7 +253,7 @@ def test_the_check_judges_options_beside_the_member_that_runs(run: Run) -> None:
         code, said = check(member, f'--tls-cert={member.volume}/none.crt')
         assert code == 1 and 'none.crt' in said, said
         code, said = check(member, '--name=n2')
-        assert code == 78 and "made with --name 'n1'" in said, said
+        assert code == 78 and "created with --name 'n1'" in said, said
         assert member.status()['boot'] == boot
         cluster.expect_whole()
 

@@ -42,23 +42,24 @@ def test_the_loss_of_the_majority_is_told_soon_and_logged(run: Run) -> None:
         left, *lost = cluster.members
         for member in lost:
             member.kill()
-        await_that('it is logged', lambda: 'no majority is heard' in left.log(), 10)
+        await_that('it is logged', lambda: 'event=quorum-lost' in left.log(), 10)
         assert 'silent=n2,n3' in left.log() and left.metric('gavel_lacks_majority') == 1
 
         for words in (['get', 'key'], ['put', 'key', 'value'], ['member', 'rm', 'n2']):
             said = gavel(cluster, *words)
             assert said.code == 125 and said.err.startswith('gavel: no-leader: '), said
-            assert said.seconds < 10 and 'may have been done' not in said.err, said
+            assert said.seconds < 10 and 'may have been applied' not in said.err, said
         assert gavel(cluster, 'get', 'key', GAVEL_EXIT_CODES='distinct').code == 119
         assert 'no-leader' in gavel(cluster, 'backup', str(cluster.folder / 'backup')).err.splitlines()[-1]
         began = time.monotonic()
         assert left.ask('PUT', '/v1/config/key', b'value').json()['code'] == 'no-leader'
         assert 1.9 < time.monotonic() - began < 5
-        await_that('the alarm is logged', lambda: 'an alarm begins alarm="member 2 (n2) was' in left.log())
+        raised = r'alarm="member 2 \(n2\) .* code=member-(unreachable|never-connected) .*event=alarm-raised'
+        await_that('the alarm is logged', lambda: re.search(raised, left.log()))
 
         cluster.start()
-        await_that('the end is logged', lambda: 'the majority is back' in left.log())
-        await_that('so is that of the alarm', lambda: 'an alarm is over' in left.log())
+        await_that('the end is logged', lambda: 'event=quorum-restored' in left.log())
+        await_that('so is that of the alarm', lambda: 'event=alarm-cleared' in left.log())
         assert left.ask('GET', '/v1/config/key').status == 404
 
 
@@ -83,18 +84,18 @@ def test_the_doctor_names_the_founder_that_never_came(run: Run) -> None:
         await_that('it answers', lambda: wiped.ask('GET', '/livez').ok)
         await_that('another leads', lambda: gavel(cluster, 'put', 'key', '1').code == 0)
         said = gavel(cluster, 'doctor')
-        assert '(directory-lost)' in said.out and '0 of 3 voters may be lost' in said.out, said
+        assert '(directory-lost)' in said.out and '0 of 3 voters can fail' in said.out, said
         assert 'gavel member rm n3' in said.out and 'no-leader-known' not in said.out, said
 
         second = cluster.members[1]
         second.kill()
-        assert 'Start the members that are down first' in gavel(cluster, 'doctor').out
+        assert 'First start the members that are down' in gavel(cluster, 'doctor').out
         shutil.rmtree(second.directory)
         second.start()
         await_that('it answers', lambda: second.ask('GET', '/livez').ok)
         said = gavel(cluster, 'doctor')
         assert said.out.count('(directory-lost)') == 2 and 'member rm' not in said.out, said
-        assert 'too few are left for a majority' in said.out, said
+        assert 'too few voters remain for a quorum' in said.out, said
 
 
 def test_the_doctor_asks_a_member_that_only_another_one_names(run: Run) -> None:
@@ -139,14 +140,14 @@ def test_changes_of_members_and_lapsed_locks_are_logged(run: Run) -> None:
         first = cluster.members[0]
         cluster.add()
         cluster.start()
-        await_that('it votes', lambda: 'a member was promoted member=4 name=n4' in first.log())
-        assert 'a member was added member=4 name=n4' in first.log()
+        await_that('it votes', lambda: re.search('member=4 name=n4 .*event=member-promoted', first.log()))
+        assert re.search('member=4 name=n4 .*event=member-added', first.log())
         assert gavel(cluster, 'member', 'remove', 'n4').code == 0
-        await_that('it has gone', lambda: 'a member was removed member=4 name=n4' in first.log())
+        await_that('it has gone', lambda: re.search('member=4 name=n4 .*event=member-removed', first.log()))
 
         assert first.ask('PUT', '/v1/locks/deploy?ttl=1s').ok
         await_that('the leader logs the lapse', lambda: any(
-            'its session has lapsed lock=deploy' in member.log() for member in cluster.members))
+            re.search('lock=deploy .*event=lock-expired', member.log()) for member in cluster.members))
 
 
 def test_the_port_for_members_says_what_it_is(run: Run) -> None:
@@ -154,8 +155,8 @@ def test_the_port_for_members_says_what_it_is(run: Run) -> None:
         cluster.start()
         for words in (['get', 'key'], ['put', 'key', 'value'], ['watch', ''], ['status']):
             said = gavel(cluster, *words, ports=[cluster.members[0].peer_port])
-            assert said.code == 125 and 'this is the port for members' in said.err, said
-            assert said.seconds < 5 and 'may have been done' not in said.err, said
+            assert said.code == 125 and 'this is the peer port' in said.err, said
+            assert said.seconds < 5 and 'may have been applied' not in said.err, said
 
 
 def test_a_member_that_waits_to_join_keeps_to_the_format_of_its_log(run: Run) -> None:
@@ -164,7 +165,8 @@ def test_a_member_that_waits_to_join_keeps_to_the_format_of_its_log(run: Run) ->
         newcomer.log_format = 'json'
         newcomer.start()
         await_that('it says so', lambda: newcomer.log().endswith('\n'))
-        assert json.loads(newcomer.log().splitlines()[0])['message'].startswith('waiting to join through')
+        line = json.loads(newcomer.log().splitlines()[0])
+        assert line['event'] == 'startup-notice' and line['detail'].startswith('waiting to join through')
 
 
 def test_a_reload_names_what_it_does_not_take_over(run: Run) -> None:
@@ -175,15 +177,15 @@ def test_a_reload_names_what_it_does_not_take_over(run: Run) -> None:
         cluster.start()
         config.write_text('max-waits = 6\nlog-level = "debug"\n')
         member.send(signal.SIGHUP)
-        await_that('it says so', lambda: 'needs a restart option=max-waits' in member.log())
-        assert member.log().count('needs a restart') == 1 and 'log_level=debug' in member.log()
+        await_that('it says so', lambda: 'option=max-waits event=restart-required' in member.log())
+        assert member.log().count('event=restart-required') == 1 and 'log_level=debug' in member.log()
 
 
 def test_a_signal_from_outside_passes_for_no_removal(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         cluster.start()
         cluster.members[0].send(signal.SIGUSR1)
-        await_that('it says so', lambda: 'SIGUSR1 is ignored' in cluster.members[0].log())
+        await_that('it says so', lambda: 'event=signal-ignored' in cluster.members[0].log())
         assert cluster.put('k').ok
 
 
@@ -200,9 +202,9 @@ def test_a_refused_environment_spoils_no_later_reload(run: Run) -> None:
             member.send(signal.SIGHUP)
             await_that('it says so', lambda: member.log().count(said) == times)
 
-        reload('GAVELD_LOG_LEVEL=debug', 'reloaded log_level=debug', 1)
-        reload('GAVELD_LOGLEVEL=info', 'not reloaded', 1)
-        reload('', 'reloaded log_level=debug', 2)
+        reload('GAVELD_LOG_LEVEL=debug', 'log_level=debug event=reloaded', 1)
+        reload('GAVELD_LOGLEVEL=info', 'event=reload-failed', 1)
+        reload('', 'log_level=debug event=reloaded', 2)
 
 
 def test_each_thread_says_what_it_is_for(run: Run) -> None:
@@ -240,7 +242,7 @@ def test_a_sampled_trace_reaches_the_log(run: Run) -> None:
                          TRACEPARENT=f'00-{TRACE}-00f067aa0ba902b7-01').out.strip()
 
         await_that('it is logged', lambda: TRACE in member.log())
-        [line] = [line for line in member.log().splitlines() if ' request ' in line]
+        [line] = [line for line in member.log().splitlines() if line.endswith(' event=request')]
         assert f'revision={revision} ' in line and f'trace_id={TRACE} parent_id=00f067aa0ba902b7' in line
 
 
@@ -256,5 +258,5 @@ def test_a_member_that_drains_is_not_ready_and_serves(run: Run) -> None:
 
         hurried = next(member for member in cluster.members if member.runs())
         hurried.send(signal.SIGTERM)
-        await_that('it drains', lambda: 'draining' in hurried.log())
+        await_that('it drains', lambda: 'event=draining' in hurried.log())
         assert hurried.stop() == -signal.SIGTERM

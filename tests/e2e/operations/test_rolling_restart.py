@@ -1,4 +1,4 @@
-"""docs/cli.md: gavel restart, gavel member can-stop, gavel ready. The test plays the service manager."""
+"""docs/upgrade.md: gavel restart, gavel member can-stop, gavel ready. The test plays the service manager."""
 import os
 import signal
 import subprocess
@@ -68,14 +68,14 @@ def test_a_held_lock_holds_restarts_up_and_a_signal_ends_the_wait(run: Run) -> N
         token = first.ask('PUT', '/v1/locks/gavel/restart?ttl=10m').json()['token']
         with Restart(first) as cancelled, Restart(second) as patient:
             await_that('both wait', lambda: turn_lock(first)['queue_length'] == 2)
-            assert 'n2: its restart waits for session s' in said(first, 'doctor')[1]
+            assert 'n2: its restart is waiting for session s' in said(first, 'doctor')[1]
             cancelled.process.terminate()
             assert cancelled.code() == 128 + signal.SIGTERM and turn_lock(first)['queue_length'] == 1
             assert not patient.sign.exists()
 
             first.ask('DELETE', f'/v1/locks/gavel/restart?token={token}')
             patient.stop_member()
-            assert 'n2: it restarts' in said(first, 'doctor')[1]
+            assert 'n2: the member is restarting' in said(first, 'doctor')[1]
             second.start()
             assert patient.code() == 0 and not cancelled.sign.exists()
         assert said(first, 'session', 'ls', '-o', 'value') == said(first, 'ls', '-o', 'value') == (0, '')
@@ -90,13 +90,13 @@ def test_going_back_ends_the_turn_of_those_who_wait(run: Run) -> None:
             failed.process.terminate()
             failed.code()
         with Restart(second) as waiting:
-            waiting.await_words('it is the turn of n1')
+            waiting.await_words('the restart lock is held by n1')
             with Restart(first, '--going-back') as back:
                 back.stop_member()
                 first.start()
                 assert back.code() == 0
             assert waiting.code() == 1 and not waiting.sign.exists()
-        assert 'n2: it has not restarted: n1: it was sent back' in said(first, 'doctor')[1]
+        assert 'n2: the member was not restarted: n1: it was sent back' in said(first, 'doctor')[1]
         assert not turn_lock(first)['held']
 
 
@@ -108,7 +108,7 @@ def test_a_restart_that_loses_its_session_ends_the_turn(run: Run) -> None:
             with Restart(first) as killed:
                 killed.stop_member()
             with Restart(second) as waiting:
-                waiting.await_words('it is the turn of n1')
+                waiting.await_words('the restart lock is held by n1')
                 if remedy == 'removal':
                     assert said(second, 'member', 'rm', 'n1')[0] == 0
                 else:
@@ -126,9 +126,9 @@ def test_a_second_run_does_not_free_the_turn_of_one_whose_command_has_begun(run:
         with Restart(first, '--verify=sleep 2') as begun:
             await_that('the command runs', begun.sign.exists)
             with Restart(second) as waiting, ExitStack() as later:
-                waiting.await_words('it is the turn of n1')
+                waiting.await_words('the restart lock is held by n1')
                 again = later.enter_context(Restart(first))
-                again.await_words('an earlier restart of this member is not over')
+                again.await_words('an earlier restart of this member is still in progress')
                 assert turn_lock(second)['holders'][0]['session_name'] == 'restart of n1'
                 first.stop()
                 first.start()
@@ -143,7 +143,7 @@ def test_only_the_latest_run_of_a_member_goes_on_and_hears_of_going_back(run: Ru
         with Restart(first) as begun:
             await_that('the command runs', begun.sign.exists)
             with Restart(first) as earlier:
-                earlier.await_words('an earlier restart of this member is not over')
+                earlier.await_words('an earlier restart of this member is still in progress')
                 with Restart(first) as later:
                     assert earlier.code() == 125
                     with Restart(second, '--going-back'):
@@ -158,7 +158,7 @@ def test_a_run_that_succeeds_deletes_the_note_of_one_that_failed_while_it_waited
         with Restart(first, '--verify=false') as failing:
             await_that('the command runs', failing.sign.exists)
             with Restart(first) as remedy:
-                remedy.await_words('an earlier restart of this member is not over')
+                remedy.await_words('an earlier restart of this member is still in progress')
                 for each, code in ((failing, 124), (remedy, 0)):
                     each.stop_member()
                     first.start()
@@ -172,7 +172,7 @@ def test_a_run_that_is_replaced_leaves_the_note_of_going_back(run: Run) -> None:
         first = cluster.members[0]
         first.ask('PUT', '/v1/locks/gavel/restart?ttl=10m')
         with Restart(first) as replaced:
-            replaced.await_words('it is the turn of')
+            replaced.await_words('the restart lock is held by')
             with Restart(first, '--going-back'):
                 assert replaced.code() == 125
                 assert first.ask('GET', '/v1/config/gavel/restart/n1').json()['ends_turn']
@@ -208,7 +208,7 @@ def test_a_way_back_that_is_refused_ends_the_runs_that_wait(run: Run) -> None:
             # None of the next three runs may take the note away.
             assert said(first, 'restart', '--check=false', '--', 'true')[0] == 1
             with Restart(first) as broken_off:
-                broken_off.await_words('it is the turn of')
+                broken_off.await_words('the restart lock is held by')
                 second.ask('DELETE', '/v1/sessions/' + turn_lock(second)['queue'][-1]['session'])
                 assert broken_off.code() == 125
             first.stop()
@@ -219,7 +219,7 @@ def test_a_way_back_that_is_refused_ends_the_runs_that_wait(run: Run) -> None:
             slow.process.send_signal(signal.SIGCONT)
             assert slow.code() == 1 and not own.sign.exists() and not slow.sign.exists()
         first.kill()
-        assert 'cannot be told' in said(first, 'restart', '--going-back', '--', 'false')[1]
+        assert 'cannot notify' in said(first, 'restart', '--going-back', '--', 'false')[1]
 
 
 def test_no_voter_may_stop_or_go_right_after_another_has_died(run: Run) -> None:
@@ -277,7 +277,7 @@ def test_a_member_that_comes_back_during_the_check_of_a_rescue_waits_for_its_tur
             await_that('the check runs', checking.exists)
             cluster.start()
             checking.unlink()
-            rescue.await_words('it is the turn of')
+            rescue.await_words('the restart lock is held by')
             assert not rescue.sign.exists()
 
 
@@ -287,9 +287,9 @@ def test_a_member_that_dies_while_its_rescue_waits_is_restarted_by_a_new_run(run
         first, second, _ = cluster.members
         second.ask('PUT', '/v1/locks/gavel/restart?ttl=10m')
         with Restart(first, '--rescue') as waiting:
-            waiting.await_words('it is the turn of')
+            waiting.await_words('the restart lock is held by')
             first.kill()
-            waiting.await_words('the member does not answer')
+            waiting.await_words('the member does not respond')
             waiting.process.terminate()
             assert waiting.code() == 128 + signal.SIGTERM
         with Restart(first, '--rescue') as rescue:
@@ -409,7 +409,7 @@ def test_a_member_that_does_not_stay_up_or_is_not_verified_ends_the_turn(run: Ru
             with Restart(first, *options) as trying:
                 await_that('the command runs', trying.sign.exists)
                 with Restart(second) as waiting:
-                    waiting.await_words('it is the turn of n1')
+                    waiting.await_words('the restart lock is held by n1')
                     first.stop()
                     cluster.start()
                     while '--verify=false' not in options and trying.process.poll() is None:
@@ -443,7 +443,7 @@ def test_a_member_can_stop_only_beside_a_whole_majority(run: Run) -> None:
         assert said(first, 'ready') == (0, 'ready\n')
 
         third.kill()
-        assert said(first, 'member', 'can-stop') == (1, f'no: {third.name} is not heard from\n')
+        assert said(first, 'member', 'can-stop') == (1, f'no: {third.name} is unreachable\n')
         assert said(third, 'ready', '--live')[0] == 1
         second.kill()
         await_that('it is not ready', lambda: said(first, 'ready')[0] == 1)

@@ -58,6 +58,10 @@ def commit(member: Member) -> None:
     member.ask('GET', '/v1/backup')
 
 
+def has_full_disk(member: Member) -> bool:
+    return bool(member.alarm('disk-full') or member.alarm('disk-full-for-state'))
+
+
 def has_moved(member: Member) -> bool:
     return bool(member.row_files()) and (member.directory / 'state/data.mdb').stat().st_size < MIB
 

@@ -2,7 +2,7 @@
 import shutil
 import signal
 
-from e2e.storage.helpers import TABLES, leader_first
+from e2e.storage.helpers import TABLES, has_full_disk, leader_first
 from support.asking import await_that
 from support.cluster import Cluster
 from support.member import Member
@@ -25,7 +25,7 @@ def start_a_copy_beside_a_stall(original: Member, stalled: Member, cluster: Clus
     copy = copy_of(original, cluster)
     stalled.seam.arm(1, 'stall-alone', TABLES)
     copy.start()
-    await_that('it waits', lambda: 'waits for its disk' in copy.log())
+    await_that('it waits', lambda: 'is waiting for its disk' in copy.log())
     original.send(signal.SIGCONT)
     return copy
 
@@ -40,7 +40,7 @@ def test_a_copy_that_waits_for_its_note_is_judged_by_the_later_votes_of_the_orig
 
         stalled.seam.disarm()
 
-        assert copy.wait() == 70 and 'set back in time' in copy.log()
+        assert copy.wait() == 70 and 'event=data-directory-stale' in copy.log()
 
 
 def test_a_copy_that_gave_up_on_its_note_does_not_count_against_the_original(run: Run) -> None:
@@ -48,11 +48,11 @@ def test_a_copy_that_gave_up_on_its_note_does_not_count_against_the_original(run
         original, stalled, away = leader_first(cluster)
         away.kill()
         start_a_copy_beside_a_stall(original, stalled, cluster).kill()
-        welcomes = stalled.log().count('connected to member')
+        welcomes = stalled.log().count('event=peer-connected')
         away.start()
-        await_that('a later note waits', lambda: 'waits for its disk' in away.log())
+        await_that('a later note waits', lambda: 'is waiting for its disk' in away.log())
         stalled.seam.disarm()
-        await_that('both are written', lambda: stalled.log().count('connected to member') > welcomes)
+        await_that('both are written', lambda: stalled.log().count('event=peer-connected') > welcomes)
         away.kill()
 
         stalled.stop()
@@ -66,7 +66,7 @@ def test_a_stop_takes_the_note_of_a_copy_back(run: Run) -> None:
         original, stalled, away = leader_first(cluster)
         away.kill()
         start_a_copy_beside_a_stall(original, stalled, cluster).kill()
-        gone = f'member is gone member={stalled.status()["member_id"]}'
+        gone = f'member={stalled.status()["member_id"]} event=peer-down'
 
         stalled.send(signal.SIGTERM)
         await_that('it has hung up', lambda: gone in original.log())
@@ -86,20 +86,20 @@ def test_a_stop_takes_a_finished_note_of_a_copy_back(run: Run) -> None:
         assert stalled.comes_to('/livez')
         stalled.seam.arm(1, 'stall-alone', TABLES)
         copy.start()
-        await_that('it waits', lambda: 'waits for its disk' in copy.log())
+        await_that('it waits', lambda: 'is waiting for its disk' in copy.log())
         copy.kill()
         away.start()
-        await_that('a later note waits', lambda: 'waits for its disk' in away.log())
-        welcomes = stalled.log().count('connected to member')
+        await_that('a later note waits', lambda: 'is waiting for its disk' in away.log())
+        welcomes = stalled.log().count('event=peer-connected')
         stalled.seam.disarm()
-        await_that('both are written', lambda: stalled.log().count('connected to member') > welcomes)
+        await_that('both are written', lambda: stalled.log().count('event=peer-connected') > welcomes)
         away.kill()
 
         assert stalled.stop() == 0
         stalled.start()
 
         original.start()
-        await_that('it is let in', lambda: stalled.log().count('connected to member') > welcomes + 1
+        await_that('it is let in', lambda: stalled.log().count('event=peer-connected') > welcomes + 1
                    or not original.runs())
         assert original.runs()
 
@@ -112,13 +112,13 @@ def test_a_copy_whose_note_found_no_room_does_not_count_against_the_original(run
         original.kill()
         full.seam.set_full(True)
         copy.start()
-        await_that('it is refused', lambda: 'no room on its volume' in copy.log())
+        await_that('it is refused', lambda: 'has no disk space' in copy.log())
         copy.kill()
 
         original.start()
 
         await_that('it is refused, too',
-                   lambda: 'no room on its volume' in original.log() or not original.runs())
+                   lambda: 'has no disk space' in original.log() or not original.runs())
         full.seam.set_full(False)
         assert original.serves()
 
@@ -139,12 +139,12 @@ def test_a_note_without_room_leaves_what_was_heard_of_the_run_before(run: Run) -
 
         original.kill()
         original.start()
-        await_that('it is refused', lambda: 'no room on its volume' in original.log())
+        await_that('it is refused', lambda: 'has no disk space' in original.log())
         original.kill()
 
         full.seam.set_full(False)
-        await_that('it has found the room', lambda: not full.has_alarm('is full'))
+        await_that('it has found the room', lambda: not has_full_disk(full))
         assert full.stop() == 0
         full.start()
         copy.start()
-        assert copy.wait() == 70 and 'set back in time' in copy.log()
+        assert copy.wait() == 70 and 'event=data-directory-stale' in copy.log()

@@ -92,7 +92,7 @@ def test_each_table(run: Run) -> None:
                 member.stop()
                 continue
             refused += 1
-            assert member.wait() == 1 and 'damaged' in member.log().splitlines()[-1], place
+            assert member.wait() == 1 and 'corrupt' in member.log().splitlines()[-1], place
             if run.long or place == places[-1]:
                 cluster.replace(member)
                 cluster.expect_whole()
@@ -124,7 +124,7 @@ def test_a_row_that_the_disk_has_set_back_spoils_no_backup(run: Run) -> None:
                 os.pwrite(file.fileno(), older, found.start())
 
         assert not gives_a_backup(run, member)
-        await_that('the cause is logged', lambda: 'not those that its hash names' in member.log())
+        await_that('the cause is logged', lambda: 'the state on disk does not match its hash' in member.log())
         assert gives_a_backup(run, cluster.members[0])
 
 
@@ -156,6 +156,6 @@ def test_a_missing_page_names_a_full_volume_before_a_damaged_disk(run: Run) -> N
 
         assert member.stop(signal.SIGBUS) == 70
         last_words = member.log()
-        assert 0 <= last_words.find('If its volume is full, make room') < last_words.find('join anew')
+        assert 0 <= last_words.find('If the volume is full, free disk space') < last_words.find('rejoin it')
         cluster.start()
         cluster.expect_whole()

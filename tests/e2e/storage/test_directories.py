@@ -67,7 +67,7 @@ def judge_recovery(shelf: Shelf, given: list[tuple[str, Member]]) -> None:
         assert code == 1 and len(told['choices']) == 2, told
         for choice in told['choices']:
             assert len({'refounded' in each for each in choice['directories']}) == 1, told
-            assert 'founded 2' in choice['gives_up'] and choice['gives_up'] != choice['keeps'], told
+            assert 'created at 2' in choice['gives_up'] and choice['gives_up'] != choice['keeps'], told
     elif set(kinds) == {'wiped'}:
         assert code == 1, told
     else:
@@ -90,7 +90,7 @@ def test_recovery_from_every_mixture(run: Run) -> None:
 
 
 def expect_refused(member: Member) -> None:
-    reasons = ('not the one that this cluster knows it by', 'set back in time', 'made with --name')
+    reasons = ('not the one registered with this cluster', 'is an outdated copy', 'created with --name')
     await_that('it is refused', lambda: any(reason in member.log() for reason in reasons))
     assert not member.ask('GET', '/readyz').ok
 
@@ -184,7 +184,7 @@ def test_an_older_log_beside_its_state_is_refused(run: Run) -> None:
         shutil.copytree(cluster.folder / 'older', member.directory / 'log', dirs_exist_ok=True)
 
         member.start()
-        assert not member.serves() and 'the log was set back' in member.log()
+        assert not member.serves() and 'the log is an outdated copy' in member.log()
         assert not cluster.recover([member.directory])[1]['recovery']['nothing_chosen_is_lost']
         cluster.members = [cluster.make_member()]
         assert cluster.recover([member.directory], cluster.members[0])[0] == 0
@@ -234,7 +234,7 @@ def test_a_member_whose_files_are_removed_takes_no_writes_and_gives_a_backup(run
 
         member.lose()
 
-        await_that('it notices', lambda: member.has_alarm('was removed'))
+        await_that('it notices', lambda: member.alarm('data-file-removed'))
         assert cluster.put('k').status == 503
         assert cluster.written['k'] in member.ask('GET', '/v1/backup?consistency=stale').body
         assert cluster.written['k'] in member.ask('GET', '/v1/backup').body
@@ -253,7 +253,7 @@ def test_a_founder_that_begins_anew_behind_a_link_leaves_other_directories_alone
             founder.start()
             assert founder.comes_to('/livez') and founder.stop() == 0
 
-        assert 'beginning anew' in founder.log() and (used.directory / 'log').exists()
+        assert 'reinitialising the data directory' in founder.log() and (used.directory / 'log').exists()
 
 
 def test_a_member_takes_no_writes_while_a_part_of_its_directory_is_moved_away(run: Run) -> None:
@@ -264,7 +264,7 @@ def test_a_member_takes_no_writes_while_a_part_of_its_directory_is_moved_away(ru
         for name in 'log/journal', 'log/data.mdb', 'log', 'state':
             aside = (member.directory / name).rename(member.volume / 'aside')
 
-            await_that(f'it misses {name}', lambda: member.has_alarm('was removed'))
+            await_that(f'it misses {name}', lambda: member.alarm('data-file-removed'))
 
             assert cluster.put('k').status == 503
             aside.rename(member.directory / name)
@@ -280,5 +280,5 @@ def test_a_member_takes_no_writes_beside_a_copy_of_its_log(run: Run) -> None:
         shutil.copytree((member.directory / 'log').rename(member.volume / 'aside'), member.directory / 'log')
 
         member.send(signal.SIGCONT)
-        await_that('it notices', lambda: member.has_alarm('was removed'))
+        await_that('it notices', lambda: member.alarm('data-file-removed'))
         assert cluster.put('k').status == 503

@@ -169,7 +169,7 @@ def expect_a_stall_to_count(run: Run, call: str, values: int) -> None:
             cluster.write('meanwhile', MIB // 4, leader)
 
         await_that('all count two', lambda: counted(2))
-        assert stalled.has_alarm('has not finished a write')
+        assert stalled.alarm('disk-stalled')
         assert leader.ask('DELETE', f'/v1/members/{leader.status()["member_id"]}').status == 409
         stalled.seam.disarm()
         await_that('all count three again', lambda: counted(3))

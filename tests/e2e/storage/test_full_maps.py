@@ -32,7 +32,7 @@ def test_many_large_writes_at_once(run: Run) -> None:
             cluster.start()
             cluster.expect_whole()
             for member in cluster.members:
-                assert 'a map is small' in member.log()
+                assert 'event=map-too-small' in member.log()
                 assert member.file_bytes('log') <= (mib + 16) * MIB
 
 
@@ -75,7 +75,7 @@ def test_a_newcomer_that_stalls_holds_no_pages_without_a_bound(run: Run) -> None
         newcomer.send(signal.SIGSTOP)  # The snapshot that it asked for stays open.
 
         await_that('the voter lets go of it', lambda: cluster.put('hot', MIB).ok
-                   and 'members that fetch the state begin anew' in voter.log())
+                   and 'event=snapshots-aborted' in voter.log())
 
         assert voter.file_bytes('state') <= 128 * MIB
         assert voter.ask('GET', '/v1/backup').ok

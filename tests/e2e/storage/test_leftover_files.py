@@ -87,7 +87,7 @@ def test_the_check_of_a_truncated_log_names_the_damage(run: Run) -> None:
         ran = subprocess.run([member.gaveld, '--check-config', f'--data-dir={member.directory}'],
                              capture_output=True)
 
-        assert ran.returncode > 0 and b'damaged' in ran.stderr, ran
+        assert ran.returncode > 0 and b'corrupt' in ran.stderr, ran
 
 
 def test_a_start_names_the_remedy_for_a_damaged_mark(run: Run) -> None:
@@ -98,7 +98,7 @@ def test_a_start_names_the_remedy_for_a_damaged_mark(run: Run) -> None:
 
         member.start()
 
-        assert not member.serves() and 'it is enough to remove that file' in member.log()
+        assert not member.serves() and 'deleting that file is sufficient' in member.log()
         mark.unlink()
         cluster.start()
         cluster.expect_whole()

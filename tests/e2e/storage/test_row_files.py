@@ -69,14 +69,14 @@ def test_three_members_move_under_load_and_lose_power(run: Run) -> None:
         await_that('it rises', lambda: cluster.members[0].ask('POST', '/v1/upgrade').ok)
 
         await_that('all have moved', lambda: cluster.put(f'k{len(cluster.written)}').ok
-                   and all(has_moved(each) and 'moved to files' in each.log() for each in cluster.members))
+                   and all(has_moved(each) and 'state-migrated' in each.log() for each in cluster.members))
 
         cluster.lose_power()
         cluster.start()
         cluster.expect_whole()
         for member in cluster.members:
             assert member.status()['format_level'] == NEWEST
-            assert member.log().count('the state has moved to files') == 1
+            assert member.log().count('event=state-migrated') == 1
 
 
 @pytest.mark.campaign
@@ -98,7 +98,8 @@ def test_a_start_goes_back_before_a_damaged_file_while_the_log_reaches_there(run
             cluster.start()
 
             cluster.expect_whole()
-            assert f'file {name} is damaged' in member.log().rpartition('goes back to older files')[2]
+            *_, warning = (line for line in member.log().splitlines() if 'event=state-rolled-back' in line)
+            assert f'file {name} is corrupt' in warning and 'remove this member' not in warning
 
 
 def test_a_start_refuses_a_damaged_file_that_the_log_cannot_make_up_for(run: Run) -> None:
@@ -119,7 +120,7 @@ def test_a_start_refuses_a_damaged_file_that_the_log_cannot_make_up_for(run: Run
 
             member.start()
 
-            assert member.wait() == 1 and f'file {name} is damaged' in member.log().splitlines()[-1]
+            assert member.wait() == 1 and f'file {name} is corrupt' in member.log().splitlines()[-1]
             assert member.row_files() == files
         cluster.replace(member)
         cluster.expect_whole()
@@ -211,15 +212,15 @@ def test_members_go_on_in_their_logs_when_freed_blocks_go_to_root(run: Run) -> N
             await_files(member)
             (member.seam.folder / 'rows-full').touch()
         cluster.write('first')
-        await_that('all say so', lambda: all(each.has_alarm('lacks blocks') for each in cluster.members))
+        await_that('all say so', lambda: all(each.alarm('disk-full-for-state') for each in cluster.members))
 
         for number in range(50):
             cluster.write(f'k{number}')
         for member in cluster.members:
-            assert 'waits for room' not in member.log()
+            assert 'code=disk-full ' not in member.log()
             assert (member.directory / 'state/reserve').stat().st_blocks * 512 > 56 * MIB
         assert not all(cluster.put(f'large{number}', MIB).ok for number in range(40))
-        await_that('one waits', lambda: any(each.has_alarm('waits for room') for each in cluster.members))
+        await_that('one waits', lambda: any(each.alarm('disk-full') for each in cluster.members))
 
         for member in cluster.members:
             (member.seam.folder / 'rows-full').unlink()

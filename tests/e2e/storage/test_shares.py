@@ -56,7 +56,7 @@ def test_an_alarm_precedes_the_first_rejection_when_one_commit_fills_the_share(r
         cluster.start()
 
         for number in range(20):
-            has_warned = member.has_alarm('the room of the state')
+            has_warned = member.alarm('state-size-usage')
             if (answer := cluster.put(f'large/{number}', MIB)).status == 507:
                 break
 

@@ -2,7 +2,7 @@
 import os
 import signal
 
-from e2e.storage.helpers import await_files, gives_a_backup
+from e2e.storage.helpers import await_files, gives_a_backup, has_full_disk
 from support.asking import await_that
 from support.cluster import Cluster
 from support.member import MIB, Member
@@ -22,7 +22,7 @@ def stall_an_installation(cluster: Cluster) -> Member:
     away.seam.arm(1, 'stall-alone', 'sync:root%data%state%1-')
     away.start()
     await_that('the installation stalls', away.seam.fired)
-    assert 'installing a snapshot' in away.log() and 'installed a snapshot' not in away.log()
+    assert 'event=snapshot-installing' in away.log() and 'event=snapshot-installed' not in away.log()
     return away
 
 
@@ -31,7 +31,8 @@ def test_an_installation_is_finished_before_a_stop(run: Run) -> None:
         away = stall_an_installation(cluster)
 
         away.send(signal.SIGTERM)
-        await_that('it stops', lambda: 'stopping' in away.log().partition('installing a snapshot')[2])
+        await_that('it stops',
+                   lambda: 'event=stopping' in away.log().partition('event=snapshot-installing')[2])
         away.seam.disarm()
 
         assert away.wait() == 0
@@ -91,14 +92,14 @@ def hold_a_snapshot_behind_a_commit(cluster: Cluster) -> None:
     for member in others:
         member.start()
     assert all(member.comes_to('/livez') for member in others)
-    await_that('it has fetched', lambda: away.has_alarm('snapshot waits'))
+    await_that('it has fetched', lambda: away.alarm('snapshot-waiting-for-disk'))
 
 
 def test_a_member_that_holds_a_snapshot_tells_of_its_stall_and_learns_of_its_removal(run: Run) -> None:
     with Cluster(run, options=[SMALL_LOG], seam=True) as cluster:
         other, _, away = cluster.members
         hold_a_snapshot_behind_a_commit(cluster)
-        await_that('the others know of the stall', lambda: other.has_alarm('cannot write'))
+        await_that('the others know of the stall', lambda: other.alarm('member-disk-unwritable'))
 
         assert other.ask('DELETE', f'/v1/members/{away.status()["member_id"]}').ok
 
@@ -117,7 +118,7 @@ def test_a_member_that_can_write_nothing_learns_of_its_removal_and_ends_well(run
         await_files(full)
         full.seam.set_full(True)
         cluster.write('large', MIB, other)
-        await_that('it waits for room', lambda: full.has_alarm('is full'))
+        await_that('it waits for room', lambda: has_full_disk(full))
 
         assert other.ask('DELETE', f'/v1/members/{full.status()["member_id"]}').ok
 
@@ -136,10 +137,11 @@ def test_a_snapshot_ends_no_stale_reads_beside_a_commit_that_finds_no_room(run: 
         (away.seam.folder / 'rows-full').touch()
         away.seam.disarm()
 
-        await_that('its commit waits', lambda: away.has_alarm('lacks blocks'))
+        await_that('its commit waits', lambda: away.alarm('disk-full-for-state'))
         assert away.ask('GET', '/readyz').status == 503
         assert cluster.put('refused', through=away).status == 503
-        await_that('nobody counts on it', lambda: all(each.has_alarm('cannot write') for each in others))
+        await_that('nobody counts on it',
+                   lambda: all(each.alarm('member-disk-unwritable') for each in others))
         removal = f'/v1/members/{others[0].status()["member_id"]}'
         cluster.write('led')
         assert others[0].ask('DELETE', removal).status == 409
@@ -147,7 +149,7 @@ def test_a_snapshot_ends_no_stale_reads_beside_a_commit_that_finds_no_room(run: 
         assert away.ask('GET', '/v1/config/unwritten?consistency=stale').ok
         assert gives_a_backup(run, away, '--stale')
         (away.seam.folder / 'rows-full').unlink()
-        await_that('it is installed', lambda: 'installed a snapshot' in away.log())
+        await_that('it is installed', lambda: 'event=snapshot-installed' in away.log())
         cluster.expect_whole()
 
 
@@ -158,9 +160,9 @@ def test_a_member_whose_snapshot_waits_votes_and_learns_from_a_longer_log(run: R
         leave_behind_with_unwritten_rows(cluster, away)
         away.start()
         assert away.comes_to('/livez')
-        await_that('its commit waits', lambda: away.has_alarm('lacks blocks'))
+        await_that('its commit waits', lambda: away.alarm('disk-full-for-state'))
         source.start()
-        await_that('it has fetched', lambda: away.has_alarm('snapshot waits'))
+        await_that('it has fetched', lambda: away.alarm('snapshot-waiting-for-disk'))
 
         other.start()
         cluster.write('with-all', through=other)
@@ -168,7 +170,7 @@ def test_a_member_whose_snapshot_waits_votes_and_learns_from_a_longer_log(run: R
 
         cluster.write('with-two', through=other)
         assert away.serves() and 'installing' not in away.log()
-        assert 'waits for room' not in away.log(), 'that would cut open backups'
+        assert 'code=disk-full ' not in away.log(), 'that would cut open backups'
         (away.seam.folder / 'rows-full').unlink()
         cluster.start()
         cluster.expect_whole()

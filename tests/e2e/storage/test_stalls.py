@@ -7,15 +7,13 @@ from support.cluster import Cluster
 from support.member import MIB, Member
 from support.run import Run
 
-STALLS = 'the disk has not finished a write'
-
 
 def restart_beside_a_stall(restarted: Member, stalled: Member) -> None:
     """Only the tables of the log stall. The journal still takes votes."""
     restarted.kill()
     stalled.seam.arm(1, 'stall-alone', TABLES)
     restarted.start()
-    await_that('its start is not noted', lambda: 'waits for its disk' in restarted.log())
+    await_that('its start is not noted', lambda: 'is waiting for its disk' in restarted.log())
 
 
 def test_a_follower_serves_while_it_notes_the_start_of_another(run: Run) -> None:
@@ -40,8 +38,8 @@ def test_a_leader_that_cannot_note_a_start_hands_over(run: Run) -> None:
         restart_beside_a_stall(restarted, stalled)
 
         cluster.write('meanwhile', through=restarted)
-        assert not stalled.has_alarm(STALLS), 'it has led until the alarm'
-        await_that('it tells of the stall', lambda: stalled.has_alarm(STALLS))
+        assert not stalled.alarm('disk-stalled'), 'it has led until the alarm'
+        await_that('it tells of the stall', lambda: stalled.alarm('disk-stalled'))
         stalled.seam.disarm()
         cluster.expect_whole()
 
@@ -53,9 +51,10 @@ def test_nobody_counts_on_a_member_whose_tables_stall(run: Run) -> None:
 
         cluster.write('k', through=leader)
 
-        await_that('all know', lambda: stalled.has_alarm(STALLS) and leader.has_alarm('cannot write'))
+        await_that('all know',
+                   lambda: stalled.alarm('disk-stalled') and leader.alarm('member-disk-unwritable'))
         stalled.seam.disarm()
-        await_that('it is over', lambda: not leader.has_alarm('cannot write'))
+        await_that('it is over', lambda: not leader.alarm('member-disk-unwritable'))
 
 
 def test_a_leader_whose_tables_stall_leads_on_while_a_successor_would_need_them(run: Run) -> None:
@@ -65,7 +64,7 @@ def test_a_leader_whose_tables_stall_leads_on_while_a_successor_would_need_them(
         leader.seam.arm(1, 'stall-alone', TABLES)
         cluster.write('k', through=leader)
 
-        await_that('it tells of the stall', lambda: other.has_alarm('cannot write'))
+        await_that('it tells of the stall', lambda: other.alarm('member-disk-unwritable'))
 
         assert all(cluster.put('k', through=other).ok for _ in range(20))
 
@@ -92,7 +91,7 @@ def test_a_follower_that_takes_no_more_values_sends_its_clients_on(run: Run) -> 
                    and stalled.metric('gavel_peer_messages_dropped_total') > 10, 300)
 
         assert waiter.result(60).status == 504  # Its place stays in the queue, so the outcome is open.
-        assert STALLS.encode() in stalled.ask('GET', '/readyz').body
+        assert b'the disk has not completed a write' in stalled.ask('GET', '/readyz').body
         assert stalled.ask('GET', '/v1/config/before').status == 503
         assert cluster.put('x', through=stalled).status == 503
         assert stalled.ask('GET', '/v1/config/before?consistency=stale').ok
@@ -107,11 +106,12 @@ def test_a_leader_does_not_hand_over_for_a_learner_where_nobody_could_be_elected
         cluster.start()
         await_that('it is let in', lambda: learner.log().count('connected to member') >= 3)
         away.kill()
-        await_that('it is missed', lambda: leader.has_alarm(away.name))
+        await_that('it is missed', lambda: leader.alarm('member-unreachable'))
+        assert leader.alarm('member-unreachable')['values']['name'] == away.name
 
         restart_beside_a_stall(learner, leader)
 
-        await_that('it tells of the stall', lambda: leader.has_alarm(STALLS))
+        await_that('it tells of the stall', lambda: leader.alarm('disk-stalled'))
         assert cluster.put('k', through=other).ok
 
 
@@ -128,4 +128,4 @@ def test_a_removed_member_answers_while_it_notes_its_removal(run: Run) -> None:
         stalled.seam.disarm()
         assert stalled.wait() == 0
         stalled.start()
-        assert not stalled.serves() and 'cannot come back' in stalled.log()
+        assert not stalled.serves() and 'cannot restart' in stalled.log()

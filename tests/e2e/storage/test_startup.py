@@ -1,5 +1,8 @@
 """A member starts with much in its log that its stored state lacks."""
+import subprocess
 from pathlib import Path
+
+import pytest
 
 from e2e.storage.helpers import await_files, is_quiet
 from support.asking import await_that
@@ -60,7 +63,7 @@ def test_a_long_log_of_large_values_becomes_one_file_without_a_merge(run: Run) -
 
         await_that('its state is written', lambda: is_quiet(member))
         assert member.row_files()[0].stat().st_size > 20 * MIB
-        assert 'look at the disk' not in member.log()
+        assert 'event=state-rebuilt' not in member.log()
         cluster.lose_power()
         cluster.start()
         cluster.expect_whole()
@@ -80,3 +83,20 @@ def test_a_founding_that_only_the_log_holds_is_committed_though_commands_keep_co
 
         # A member that is not quiet would wait for a minute.
         await_that('it commits', lambda: cluster.put('busy').ok and member.status()['durable_applied'], 20)
+
+
+@pytest.mark.unsanitized('a sanitizer reserves terabytes of address space')
+def test_a_start_under_a_low_limit_on_address_space_names_the_map_sizes(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        member, = cluster.members
+        limited = ['prlimit', f'--as={8 << 30}']  # The default maps take 16 GiB each.
+
+        ran = subprocess.run([*limited, *member.command()], capture_output=True, text=True, timeout=60)
+
+        advice = 'address space (ulimit -v, LimitAS=) must cover --log-map-size and --state-map-size'
+        assert ran.returncode == 1 and advice in ran.stderr, ran
+
+        member.options += ['--log-map-size=256MiB', '--state-map-size=512MiB']
+        with open(member.log_file, 'ab') as log:
+            member.process = subprocess.Popen([*limited, *member.command()], stdout=log, stderr=log)
+        cluster.expect_whole()

@@ -22,6 +22,16 @@ def plain_members(member: Member) -> object:
     return member.status()['tls']['peers']['plain']
 
 
+def has_alarm_with(member: Member, code: str, name: str, *words: str) -> bool:
+    """One alarm with this code has all the words in the named value. Each port raises its own alarms."""
+    return any(each['code'] == code and all(part in each['values'][name] for part in words)
+               for each in member.status()['active_alarms'])
+
+
+def reload_failed(member: Member, *words: str) -> bool:
+    return has_alarm_with(member, 'tls-reload-failed', 'reason', *words)
+
+
 def give_socket(member: Member) -> Path:
     path = member.volume / 'gaveld.sock'
     set_option(member, 'socket', path)

@@ -67,7 +67,7 @@ def test_a_certificate_lasts_as_asked_and_no_longer_than_its_ca(run: Run) -> Non
             assert before <= begins + timedelta(hours=1) <= datetime.now(timezone.utc)
             assert ends - begins == timedelta(days=days, hours=1)
         ran = shop.call('client', 'b', '--days', '4000')
-        assert ran.returncode == 0 and 'ends early' in ran.stderr
+        assert ran.returncode == 0 and 'expires earlier than requested' in ran.stderr
         assert shop.cert('show certs/clients/b.crt')[0]['ends'] == shop.cert(
             'show certs/client-ca.crt')[0]['ends']
 
@@ -89,15 +89,15 @@ def test_a_renewal_changes_one_file_and_keeps_the_hosts(run: Run) -> None:
 
 def test_no_key_is_replaced(run: Run) -> None:
     with Workshop(run) as shop:
-        shop.expect_refusal('client a', 'gavel cert ca makes CAs')
+        shop.expect_refusal('client a', 'create the CAs with gavel cert ca')
         shop.cert('ca')
-        shop.expect_refusal('ca', 'certs/member-ca.key exists')
-        shop.expect_refusal('member n1 --renew', 'leave out --renew')
+        shop.expect_refusal('ca', 'certs/member-ca.key already exists')
+        shop.expect_refusal('member n1 --renew', 'omit --renew')
         shop.cert('member n1 --host a')
-        shop.expect_refusal('member n1 --host a', '--renew makes')
+        shop.expect_refusal('member n1 --host a', 'use --renew to issue')
         (shop.folder / 'certs/members/n1.crt').rename(shop.folder / 'certs/members/n2.crt')
-        shop.expect_refusal('member n1 --renew', 'give --host')
-        shop.expect_refusal('member n2 --host a', 'exists without its key')
+        shop.expect_refusal('member n1 --renew', 'specify the hosts with --host')
+        shop.expect_refusal('member n2 --host a', 'exists but its key is missing')
 
 
 def test_a_renewal_loses_nothing_but_the_old_certificate(run: Run) -> None:
@@ -105,13 +105,13 @@ def test_a_renewal_loses_nothing_but_the_old_certificate(run: Run) -> None:
         for line in 'ca', 'client a', 'client b':
             shop.cert(line)
         own, key, other = [shop.files()[f'certs/clients/{name}'] for name in ('a.crt', 'a.key', 'b.crt')]
-        for text, cause in [(own + key, 'holds more than'), (own + other, 'holds more than'),
-                            (key, 'holds a private key'), (other, 'is of another key')]:
+        for text, cause in [(own + key, 'contains more than'), (own + other, 'contains more than'),
+                            (key, 'contains a private key'), (other, 'does not match the key')]:
             (shop.folder / 'certs/clients/a.crt').write_bytes(text)
             shop.expect_refusal('client a --renew', cause)
         for ending in 'crt', 'key':
             (shop.folder / f'certs/clients/c.{ending}').symlink_to(f'../client-ca.{ending}')
-        shop.expect_refusal('client c --renew', 'is that of a CA')
+        shop.expect_refusal('client c --renew', 'is a CA certificate')
 
 
 def test_of_commands_that_race_one_wins_whole(run: Run) -> None:
@@ -134,12 +134,12 @@ def test_unfit_words_are_usage_errors(run: Run) -> None:
     with Workshop(run) as shop:
         shop.cert('ca')
         for host in '10.0.0.256', '*.test', 'a..b', 'bücher.test', 'fe80::1%eth0', 64 * 'a', 127 * 'a.' + 'a':
-            shop.expect_refusal(f'member n1 --host {host}', 'neither a DNS name', 2)
+            shop.expect_refusal(f'member n1 --host {host}', 'neither an ASCII DNS name', 2)
         for host in 'a:7400', '[::1]:7400', 'https://a', 'user:word@a':
-            shop.expect_refusal(f'member n1 --host {host}', '--host: give the host alone', 2)
-        shop.expect_refusal('member n1 --host 0x7f000001', 'neither a DNS name', 2)
-        shop.expect_refusal('member n1 --host 0.0.0.0', 'dial', 2)
-        shop.expect_refusal('member n1 --host --renew', 'neither a DNS name', 2)
+            shop.expect_refusal(f'member n1 --host {host}', '--host: specify only the host', 2)
+        shop.expect_refusal('member n1 --host 0x7f000001', 'neither an ASCII DNS name', 2)
+        shop.expect_refusal('member n1 --host 0.0.0.0', 'is a wildcard address', 2)
+        shop.expect_refusal('member n1 --host --renew', 'neither an ASCII DNS name', 2)
         shop.expect_refusal('member n1', '--host is required', 2)
         shop.expect_refusal('member n1 --host ' + ','.join(f'h{at}' for at in range(101)), 'at most 100', 2)
         for name in '../a', 'A', 64 * 'a':
@@ -162,12 +162,12 @@ def test_a_ca_that_cannot_sign_is_named(run: Run) -> None:
         shop.openssl(f'req -x509 {NEW_KEY} -subj /CN=own -keyout own.key -out client-ca.crt')
         shop.expect_refusal(line, 'cannot read ./client-ca.key')
         shop.openssl('genpkey -algorithm ed25519 -out client-ca.key')
-        shop.expect_refusal(line, 'is not the key of')
+        shop.expect_refusal(line, 'does not match the certificate')
         shop.openssl('genpkey -algorithm x25519 -out client-ca.key')
-        shop.expect_refusal(line, 'not made for TLS')
+        shop.expect_refusal(line, 'unsuitable for TLS')
         own = (shop.folder / 'own.key').read_text()
         secret = own.splitlines()[2]  # This line begins within the private number.
-        for text, cause in (own.replace(secret, 'AAAAAAAA' + secret[8:]), 'damaged'), (2 * own, 'than one'):
+        for text, cause in (own.replace(secret, 'AAAAAAAA' + secret[8:]), 'corrupt'), (2 * own, 'than one'):
             (shop.folder / 'client-ca.key').write_text(text)
             shop.expect_refusal(line, cause)
         for form in '', '-traditional':
@@ -175,14 +175,14 @@ def test_a_ca_that_cannot_sign_is_named(run: Run) -> None:
             shop.expect_refusal(line, 'passphrase')
         shop.openssl('pkey -in own.key -traditional -out client-ca.key')
         shop.openssl('x509 -in client-ca.crt -key own.key -days -1 -out client-ca.crt')
-        shop.expect_refusal(line, "this machine's clock says")
+        shop.expect_refusal(line, 'but the local time is')
         shop.openssl('req -x509 -key own.key -subj /CN=own -addext basicConstraints=CA:FALSE',
                      '-out', 'client-ca.crt')
-        shop.expect_refusal(line, 'is not that of a CA')
+        shop.expect_refusal(line, 'is not a CA certificate')
         shop.openssl('req -x509 -key own.key -subj /CN=own -addext extendedKeyUsage=serverAuth',
                      '-out', 'client-ca.crt')
-        shop.expect_refusal(line, 'cannot vouch for it: unsuitable certificate purpose')
+        shop.expect_refusal(line, 'cannot issue this certificate: unsuitable certificate purpose')
         (shop.folder / 'client-ca.crt').write_bytes(2 * shop.files()['client-ca.crt'])
-        shop.expect_refusal(line, 'holds several certificates')
+        shop.expect_refusal(line, 'contains several certificates')
         shop.openssl('req -x509 -newkey rsa:1024 -noenc -subj /CN=a -keyout client-ca.key -out client-ca.crt')
         shop.expect_refusal(line, 'key too weak')

@@ -47,33 +47,33 @@ def test_other_files_get_their_cause_named(run: Run) -> None:
     with Workshop(run) as shop:
         first, second = two_certificates(shop)
         lines, after = second.splitlines(keepends=True), first.count('\n') + 1
-        block = f'the block that begins in line {after}'
+        block = f'the block that begins at line {after}'
         for text, cause in [
-                ('', 'holds no certificate in PEM'),
+                ('', 'contains no PEM certificate'),
                 (first + ''.join(lines[:-1]), f'lacks the END line of {block}'),
                 (first + ''.join(lines[:-1]) + first, f'lacks the END line of {block}'),
                 (first + '-----BEGIN ', f'lacks the END line of {block}'),
                 (first + ''.join(lines[1:]), 'has an END without a BEGIN'),
-                (first + '# ' + second, f'has text before the BEGIN in line {after}'),
-                (first + second.replace('\nM', '\n!', 1), f'has damaged Base64 in {block}'),
-                (first + ''.join(lines[:2] + lines[3:]), f'has a damaged certificate in line {after}'),
-                (first.replace('CERT', 'TRUSTED CERT'), 'has a block in line 1 that is no plain'),
-                (first + second.replace('CERTIFICATE', 'PKCS7'), f'has a block in line {after} that'),
+                (first + '# ' + second, f'has text before the BEGIN at line {after}'),
+                (first + second.replace('\nM', '\n!', 1), f'has invalid Base64 in {block}'),
+                (first + ''.join(lines[:2] + lines[3:]), f'has a corrupt certificate at line {after}'),
+                (first.replace('CERT', 'TRUSTED CERT'), 'has a block at line 1 that is not a plain'),
+                (first + second.replace('CERTIFICATE', 'PKCS7'), f'has a block at line {after} that'),
                 (first + second.replace(' ', '\xa0'),
-                 f'has Base64 without a sound BEGIN in line {after + 1}'),
-                (first + ''.join(lines[1:-1]), 'has Base64 without a sound BEGIN'),
-                (ssl.DER_cert_to_PEM_cert(2 * ssl.PEM_cert_to_DER_cert(first)), 'has a damaged certificate'),
+                 f'has Base64 without a valid BEGIN at line {after + 1}'),
+                (first + ''.join(lines[1:-1]), 'has Base64 without a valid BEGIN'),
+                (ssl.DER_cert_to_PEM_cert(2 * ssl.PEM_cert_to_DER_cert(first)), 'has a corrupt certificate'),
                 (first + 2**20 * ' ', 'is larger than 1 MiB')]:
             (shop.folder / 'saved').write_text(text.replace('\n', '\r\n'))
             shop.expect_refusal('show saved', f'saved {cause}')
-        shop.expect_refusal('show certs/member-ca.key', 'holds a private key, and no certificate')
+        shop.expect_refusal('show certs/member-ca.key', 'contains a private key but no certificate')
         shop.openssl('x509 -in certs/member-ca.crt -outform der -out der')
-        shop.expect_refusal('show der', 'der is DER')
+        shop.expect_refusal('show der', 'der is in DER')
         shop.expect_refusal('show nothing', 'cannot read nothing')
         (shop.folder / 'saved').write_bytes(first.encode('utf-16') + 2 * second.encode())
         shop.expect_refusal('show saved', 'mixes ASCII with UTF-16')
         key = (shop.folder / 'certs/member-ca.key').read_text()
-        assert shop.call('show', '--', key).stderr == 'gavel: give the name of a file, not its content\n'
+        assert shop.call('show', '--', key).stderr == 'gavel: expected a file name, not PEM data\n'
 
 
 def test_the_table_names_each_certificate_within_bounds(run: Run) -> None:

@@ -1,19 +1,20 @@
 """Options, files and their dates."""
+import json
 import os
 import re
 import signal
 import ssl
+from datetime import datetime
 from typing import Any
 
 import pytest
 
+from e2e.tls.helpers import reload_failed
 from support.asking import ask, await_that
 from support.authority import DAY, NEW_KEY, Authority, replace
 from support.run import Run
 from support.tls import (LOOPBACK, TlsCluster, await_log, expect_refused_start, file_of, give, renew,
                          set_option)
-
-NOT_IN_FORCE = 'a changed file of TLS is not in force'
 
 
 def name_shown(cluster: TlsCluster) -> str:
@@ -31,38 +32,43 @@ def test_a_start_names_what_is_wrong(run: Run) -> None:
         os.mkfifo(pipe := cluster.folder / 'pipe')
         (binary := cluster.folder / 'der').write_bytes(ssl.PEM_cert_to_DER_cert(other.file.read_text()))
         for option, value, words, code in [
-            ('tls-cert', None, '--tls-cert: needed', 2),
-            ('peer-cert', None, '--peer-cert: needed', 2),
-            ('peer-ca', None, '--peer-ca: needed', 2),
-            ('tls-client-ca', '', 'is not right: a path', 2),
+            ('tls-cert', None, '--tls-cert is required', 2),
+            ('peer-cert', None, '--peer-cert is required', 2),
+            ('peer-ca', None, '--peer-ca is required', 2),
+            ('tls-client-ca', '', 'is invalid: expected a path', 2),
             ('peer-cert-grace', '721h', 'from 0s to 720h', 2),
-            ('peer-key', cluster.tester.with_suffix('.key').read_text(), "'-----BEGIN…' is not right", 2),
+            ('peer-key', cluster.tester.with_suffix('.key').read_text(), "'-----BEGIN…' is invalid", 2),
             ('tls-cert', '/nothing', '--tls-cert: /nothing cannot be read: No such file', 1),
-            ('tls-cert', pipe, 'is no regular file', 1),
-            ('tls-cert', other.file, 'holds no private key in PEM; see --tls-key', 1),
+            ('tls-cert', pipe, 'is not a regular file', 1),
+            ('tls-cert', other.file, 'contains no PEM private key; see --tls-key', 1),
             ('tls-cert', other.sign('weak', new_key='-newkey rsa:1024 -noenc'), 'key too small', 1),
-            ('tls-cert', other.sign('odd', new_key=NEW_KEY.replace('P-256', 'secp256k1')), 'none of RSA', 1),
-            ('tls-cert', other.sign('client', extension='extendedKeyUsage=clientAuth'), 'allow a server', 1),
+            ('tls-cert', other.sign('odd', new_key=NEW_KEY.replace('P-256', 'secp256k1')),
+             'unsupported key type', 1),
+            ('tls-cert', other.sign('client', extension='extendedKeyUsage=clientAuth'),
+             'does not permit use by a server', 1),
             ('tls-cert', os.fsdecode(b'z\xfc'), 'a path in UTF-8', 2),
             ('tls-client-ca', other.folder / 'weak.crt', 'a CA whose key is too small', 1),
-            ('tls-key', other.folder / 'ca.key', 'does not begin with a certificate of the key', 1),
-            ('peer-ca', binary, 'is DER', 1),
-            ('peer-ca', file_of(member, 'peer-cert'), "holds a certificate that is not a CA's", 1),
-            ('peer-ca', other.file, 'comes from no CA that is trusted here (--peer-ca', 1),
-            ('peer-crl', other.file, 'holds no revocation list', 1),
+            ('tls-key', other.folder / 'ca.key',
+             'does not begin with the certificate that matches the key', 1),
+            ('peer-ca', binary, 'is in DER', 1),
+            ('peer-ca', file_of(member, 'peer-cert'), 'contains a certificate that is not a CA', 1),
+            ('peer-ca', other.file, 'is not issued by a trusted CA (--peer-ca', 1),
+            ('peer-crl', other.file, 'contains no PEM revocation list', 1),
             ('tls-cert', other.sign('long', ','.join(f'DNS:{n:060}.x' for n in range(600))), 'handshake', 1),
-            ('tls-cert', other.sign('spelt', new_key=f'{NEW_KEY} -pkeyopt ec_param_enc:explicit'), 'none', 1),
-            ('peer-crl', Authority(cluster.folder / 'forger', 'member-ca').revoke(), 'has not signed', 1),
-            ('peer-names', 'n2, n3', 'has none of --peer-names', 1),
-            ('tls-client-ca', cluster.member_ca.file, 'a client could pass for a member', 1),
+            ('tls-cert', other.sign('spelt', new_key=f'{NEW_KEY} -pkeyopt ec_param_enc:explicit'),
+             'unsupported key type', 1),
+            ('peer-crl', Authority(cluster.folder / 'forger', 'member-ca').revoke(),
+             'is not signed by its CA', 1),
+            ('peer-names', 'n2, n3', 'has none of the names in --peer-names', 1),
+            ('tls-client-ca', cluster.member_ca.file, 'a client could impersonate a member', 1),
             ('tls-client-ca', Authority(cluster.folder / 'below', parent=cluster.member_ca).file,
-             'a client could pass for a member', 1),
+             'a client could impersonate a member', 1),
         ]:
             member.options = sound
             set_option(member, option, value)
             expect_refused_start(member, words, code)
         member.options = ['--peer-key', *cluster.tester.with_suffix('.key').read_text().split()]
-        expect_refused_start(member, 'gaveld: give the name of a file, not its content', 2)
+        expect_refused_start(member, 'gaveld: expected the path of a file, not its content', 2)
 
 
 def test_files_are_read_as_people_save_them(run: Run) -> None:
@@ -72,7 +78,7 @@ def test_files_are_read_as_people_save_them(run: Run) -> None:
             file = file_of(cluster.members[0], option)
             file.write_bytes(file.read_text().replace('\n', ' \r\n').encode(encoding))
         cluster.start()
-        assert cluster.members[0].status()['alarms'] == []
+        assert cluster.members[0].status()['active_alarms'] == []
 
 
 @pytest.mark.smoke
@@ -98,19 +104,19 @@ def test_a_broken_file_leaves_the_old_one_in_force(run: Run) -> None:
         cluster.start()
         file, stolen = file_of(member, 'tls-cert'), cluster.client_ca.sign('stolen')
         for text, words in [(file.read_text()[:300], 'tls-cert.pem'),
-                            (cluster.member_ca.sign('old', LOOPBACK, ends=-60).read_text(), 'has expired'),
-                            (cluster.member_ca.sign('n1', 'DNS:other.example').read_text(), 'of --advertise'),
-                            ('', 'holds no certificate')]:
+                            (cluster.member_ca.sign('old', LOOPBACK, ends=-60).read_text(), 'expired at'),
+                            (cluster.member_ca.sign('n1', 'DNS:other.example').read_text(), 'in --advertise'),
+                            ('', 'contains no PEM certificate')]:
             file.write_text(text)
-            await_that('it alarms', lambda: member.has_alarm(NOT_IN_FORCE) and member.has_alarm(words))
+            await_that('it alarms', lambda: reload_failed(member, words))
             assert name_shown(cluster) == 'n1'
         renew(member, 'tls-client-crl', cluster.client_ca.revoke(stolen))
         assert not cluster.ask_with(cluster.context(stolen)).status
         file_of(member, 'tls-client-crl').write_text('')
-        await_that('it names both', lambda: member.has_alarm('no certificate in PEM; --tls-client-crl'))
+        await_that('it names both', lambda: reload_failed(member, 'no PEM certificate; --tls-client-crl'))
         replace(file_of(member, 'tls-client-crl'), cluster.client_ca.revoke())
         replace(file, cluster.member_ca.sign('mended', LOOPBACK))
-        await_that('the alarm ends', lambda: not member.status()['alarms'])
+        await_that('the alarm ends', lambda: not member.status()['active_alarms'])
         assert name_shown(cluster) == 'mended'
 
 
@@ -120,7 +126,7 @@ def test_a_change_that_lets_clients_pass_for_members_is_not_taken(run: Run) -> N
         cluster.start()
         member = cluster.members[0]
         replace(file_of(member, 'peer-ca'), cluster.member_ca.file, cluster.client_ca.file)
-        await_that('it alarms', lambda: member.has_alarm('a client could pass for a member'))
+        await_that('it alarms', lambda: reload_failed(member, 'a client could impersonate a member'))
         assert len(member.status()['tls']['peers']['authorities']) == 1
 
 
@@ -133,14 +139,14 @@ def test_a_reload_takes_other_files_but_no_other_mode(run: Run) -> None:
         cluster.start()
         config.write_text(f'tls-cert = "{cluster.member_ca.sign("second", LOOPBACK)}"')
         member.send(signal.SIGHUP)
-        await_log(member, 'reloaded')
+        await_log(member, 'event=reloaded')
         assert name_shown(cluster) == 'second'
         third = f'tls = "prefer"\ntls-cert = "{cluster.member_ca.sign("third", LOOPBACK)}"'
         for times, text in enumerate([third, ''], 2):
             config.write_text(text)
             member.send(signal.SIGHUP)
-            await_log(member, 'reloaded', times)
-            assert member.has_alarm('needs a restart')
+            await_log(member, 'event=reloaded', times)
+            assert member.alarm('tls-restart-required')
             assert name_shown(cluster) == 'third' and cluster.ask_with(None).status == 400
 
 
@@ -159,7 +165,8 @@ def test_an_alarm_comes_before_a_date(run: Run) -> None:
                 return ends * DAY - 600 < int(left[0]) <= ends * DAY
 
             await_that('the metric tells the end', is_told)
-            assert [str(file_of(member, 'peer-cert')) in each['what'] and 'ends on' in each['what']
+            assert [str(file_of(member, 'peer-cert')) in each['what']
+                    and each['alarm'] == 'certificate-expiring'
                     for each in cluster.findings('alarm')] == [True] * alarms, (begins, ends)
 
 
@@ -177,7 +184,7 @@ def test_a_certificate_within_its_grace_is_not_given_up_for_an_early_one(run: Ru
         give(member, 'peer-cert', cluster.member_ca.sign('n1', ends=-60))
         cluster.start()
         replace(file_of(member, 'peer-cert'), cluster.member_ca.sign('n1', begins=DAY))
-        await_that('it alarms', lambda: member.has_alarm(NOT_IN_FORCE))
+        await_that('it alarms', lambda: member.alarm('tls-reload-failed'))
 
 
 def test_one_file_for_both_ports_is_taken_or_left_at_both(run: Run) -> None:
@@ -189,14 +196,14 @@ def test_one_file_for_both_ports_is_taken_or_left_at_both(run: Run) -> None:
         cluster.start()
         leaf = below.sign('n1', LOOPBACK)
         replace(file, leaf.with_suffix('.crt'), leaf.with_suffix('.key'))
-        await_that('it alarms', lambda: member.has_alarm('not in force: --tls-cert'))
+        await_that('it alarms', lambda: reload_failed(member, '--tls-cert: '))
         # Nobody has asked it to keep the address of its listener in the certificate.
         assert member.context
         member.context.check_hostname = False
         replace(file, below.sign('n1', 'DNS:gavel1.example'))
-        await_that('the alarm ends', lambda: not member.status()['alarms'])
+        await_that('the alarm ends', lambda: not member.status()['active_alarms'])
         replace(file, below.sign('n2', 'DNS:gavel2.example'))
-        await_that('it alarms', lambda: member.has_alarm('not in force: --tls-cert'))
+        await_that('it alarms', lambda: reload_failed(member, '--tls-cert: '))
 
 
 def test_no_file_is_taken_that_would_shut_the_member_out(run: Run) -> None:
@@ -207,16 +214,15 @@ def test_no_file_is_taken_that_would_shut_the_member_out(run: Run) -> None:
         give(member, 'peer-cert', low.sign('n1'))
         cluster.start()
         for option, sources, words in [
-            ('peer-ca', [root.redated(DAY, 900 * DAY)], 'comes from a CA that is not valid yet'),
-            ('peer-ca', [root.redated(-9 * DAY, -DAY)], 'comes from a CA that has expired'),
-            ('tls-client-ca', [cluster.client_ca.file, low.file], 'comes from a CA of clients'),
+            ('peer-ca', [root.redated(DAY, 900 * DAY)], 'is issued by a CA that is not yet valid'),
+            ('peer-ca', [root.redated(-9 * DAY, -DAY)], 'is issued by a CA that has expired'),
+            ('tls-client-ca', [cluster.client_ca.file, low.file], 'is issued by a client CA'),
         ]:
             sound = file_of(member, option).read_text()
             replace(file_of(member, option), *sources)
-            await_that('it alarms', lambda: any(NOT_IN_FORCE in each and words in each
-                                                for each in member.status()['alarms']))
+            await_that('it alarms', lambda: reload_failed(member, words))
             file_of(member, option).write_text(sound)
-            await_that('the alarm ends', lambda: not member.status()['alarms'])
+            await_that('the alarm ends', lambda: not member.status()['active_alarms'])
 
 
 def test_an_expired_ca_vouches_for_no_renewal_and_hides_no_end(run: Run) -> None:
@@ -226,10 +232,10 @@ def test_an_expired_ca_vouches_for_no_renewal_and_hides_no_end(run: Run) -> None
         give(member, 'peer-ca', old.redated(-9 * DAY, -DAY), cluster.member_ca.redated(-300 * DAY, DAY))
         set_option(member, 'peer-cert', file_of(member, 'tls-cert'))
         cluster.start()
-        assert member.has_alarm('has expired on') and member.has_alarm('ends on')
+        assert member.alarm('certificate-expired') and member.alarm('certificate-expiring')
         replace(file_of(member, 'tls-cert'), old.sign('n1', LOOPBACK))
-        await_that('both ports refuse it', lambda: member.has_alarm('not in force: --peer-cert')
-                   and member.has_alarm('not in force: --tls-cert'))
+        await_that('both ports refuse it', lambda: reload_failed(member, '--peer-cert: ')
+                   and reload_failed(member, '--tls-cert: '))
 
 
 def test_a_longer_grace_puts_no_refused_file_in_force(run: Run) -> None:
@@ -242,8 +248,8 @@ def test_a_longer_grace_puts_no_refused_file_in_force(run: Run) -> None:
         replace(file_of(member, 'peer-ca'), cluster.member_ca.redated(DAY, 900 * DAY))
         config.write_text('peer-cert-grace = "72h"')
         member.send(signal.SIGHUP)
-        await_log(member, 'reloaded')
-        assert member.has_alarm(NOT_IN_FORCE)
+        await_log(member, 'event=reloaded')
+        assert member.alarm('tls-reload-failed')
 
 
 def test_an_expired_way_to_an_old_root_stops_no_start(run: Run) -> None:
@@ -253,4 +259,29 @@ def test_an_expired_way_to_an_old_root_stops_no_start(run: Run) -> None:
         middle.chain.insert(0, Authority(cluster.folder / 'old').certify(middle, -9 * DAY, -DAY))
         give(cluster.members[0], 'peer-cert', middle.sign('n1'))
         cluster.start()
-        assert not cluster.members[0].has_alarm('comes from no CA')
+        assert not cluster.members[0].alarm('peer-certificate-invalid')
+
+
+def test_a_rejected_renewal_names_the_ca_in_its_chain_that_is_out_of_date(run: Run) -> None:
+    with TlsCluster(run, 1) as cluster:
+        cluster.secure()
+        cluster.start()
+        member, root, old = cluster.members[0], cluster.member_ca, Authority(cluster.folder / 'old')
+        middle, file = Authority(cluster.folder / 'middle', parent=root), file_of(member, 'tls-cert')
+        for extra, issuer, fault, field in [
+            (old.certify(middle, -9 * DAY, -DAY), 'old', 'expired at', 'ends'),
+            (root.certify(middle, -9 * DAY, -2 * DAY), 'member-ca', 'expired at', 'ends'),
+            (old.certify(middle, DAY, 9 * DAY), 'old', 'is not valid until', 'begins'),
+        ]:
+            date = datetime.fromisoformat(
+                json.loads(cluster.gavel(f'cert show {extra} -o json').stdout)[0][field])
+            reason = (f'--tls-cert: {file} contains the certificate CN=middle, issued by CN={issuer}, '
+                      f'which {fault} {date:%Y-%m-%dT%H:%M:%SZ}')
+            middle.chain = [middle.file, extra]
+            replace(file, middle.sign('renewed', LOOPBACK))
+            await_that(f'it reports "{reason}"', lambda: reload_failed(member, reason))
+            assert name_shown(cluster) == 'n1'
+        middle.chain = [middle.file]
+        renew(member, 'tls-cert', middle.sign('renewed', LOOPBACK))
+        await_that('the alarm ends', lambda: not member.status()['active_alarms'])
+        assert name_shown(cluster) == 'renewed'

@@ -40,18 +40,18 @@ def test_it_says_why_it_is_not_served(run: Run) -> None:
         cluster.start()
         other, port = Authority(cluster.folder / 'other'), cluster.members[0].port
         for flags, words in [
-            (f'--ca {other.file}', 'its certificate comes from no CA that is trusted here'),
+            (f'--ca {other.file}', 'its certificate is not issued by a trusted CA'),
             (f'--endpoint https://localhost:{port}', 'its certificate does not name the host localhost'),
             (f'--cert {other.sign("me")}', 'it does not trust the CA of our certificate'),
             (f'--cert {cluster.client_ca.sign("me", ends=-60)}', 'our certificate or its CA has expired'),
             (f'--endpoint http://127.0.0.1:{port}', 'tls-required'),
             ('--ca /nothing', '--ca: /nothing cannot be read'),
-            (f'--cert {cluster.tester} --cert-key {other.folder}/ca.key', 'does not begin with a'),
+            (f'--cert {cluster.tester} --cert-key {other.folder}/ca.key', 'does not begin with the'),
         ]:
             ran = cluster.gavel(f'put a 1 {flags}')
             assert ran.returncode == 125 and words in ran.stderr and 'may have been' not in ran.stderr, ran
         assert 'certificate-required' in cluster.gavel('put a 1', GAVEL_CERT='').stderr
-        assert 'no CA that is trusted' in cluster.gavel('put a 1', GAVEL_CA='').stderr
+        assert 'not issued by a trusted CA' in cluster.gavel('put a 1', GAVEL_CA='').stderr
         assert cluster.gavel('status', GAVEL_CA='', SSL_CERT_FILE=str(cluster.member_ca.file)).returncode == 0
         assert cluster.members[0].status()['keys'] == 0
 
@@ -60,7 +60,7 @@ def test_it_never_falls_back_to_plain(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.start()
         ran = cluster.gavel(f'put a 1 --endpoint 127.0.0.1:{cluster.members[0].port}')
-        assert ran.returncode == 125 and 'it speaks no TLS' in ran.stderr, ran
+        assert ran.returncode == 125 and 'it does not use TLS' in ran.stderr, ran
 
 
 def test_a_name_in_the_subject_is_no_host(run: Run) -> None:
@@ -122,7 +122,7 @@ def test_it_doubts_a_write_only_if_it_was_sent(run: Run) -> None:
         for scheme, is_doubted in ('http', True), ('https', False):
             endpoints = f'{scheme}://127.0.0.1:{silent.port},http://127.0.0.1:{strict.port}'
             ran = cluster.gavel('put a 1', GAVEL_ENDPOINTS=endpoints)
-            assert ran.returncode == 125 and ('may have been done' in ran.stderr) == is_doubted, ran
+            assert ran.returncode == 125 and ('may have been applied' in ran.stderr) == is_doubted, ran
 
 
 def test_the_doctor_tells_a_mismatch_from_an_outage(run: Run) -> None:
@@ -132,7 +132,7 @@ def test_the_doctor_tells_a_mismatch_from_an_outage(run: Run) -> None:
         set_option(second, 'tls-client', 'optional')
         cluster.start()
         assert [each['who'] for each in cluster.findings('certificates-differ')] == ['n2']
-        cluster.await_advice('tls-next', 'has seen clients for only')
+        cluster.await_advice('tls-next', 'has been tracking clients for only')
         third.stop()
         give(third, 'tls-cert', cluster.member_ca.sign('n3', 'DNS:gavel3.example'))
         assert third.context
@@ -140,7 +140,7 @@ def test_the_doctor_tells_a_mismatch_from_an_outage(run: Run) -> None:
         cluster.start()
         told = cluster.gavel(f'doctor --endpoint 127.0.0.1:{first.port}').stdout
         assert 'does not name the host 127.0.0.1' in told and '(tls-mismatch)' in told, told
-        assert not any(words in told for words in ('member rm', 'export', 'would cut off 127')), told
+        assert not any(words in told for words in ('member rm', 'export', 'would disconnect 127')), told
         assert 'Check the endpoint' in cluster.gavel(f'doctor --ca {cluster.client_ca.file}').stderr
 
 
@@ -151,7 +151,7 @@ def test_the_doctor_counts_a_client_with_the_certificate_of_a_member(run: Run) -
         give(cluster.members[0], 'peer-ca', cluster.member_ca.file, other.file)
         cluster.start()
         assert cluster.ask_with(cluster.context(other.sign('backup'))).ok
-        cluster.await_advice('ca-next', 'out of --peer-ca would cut off backup')
+        cluster.await_advice('ca-next', 'from --peer-ca would disconnect backup')
 
 
 def test_a_missing_file_costs_no_lock_while_a_plain_endpoint_serves(run: Run) -> None:

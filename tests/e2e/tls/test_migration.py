@@ -6,7 +6,7 @@ import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from e2e.tls.helpers import plain_members
+from e2e.tls.helpers import has_alarm_with, plain_members
 from support.asking import await_that
 from support.authority import Authority, replace
 from support.member import Member
@@ -66,12 +66,13 @@ def test_a_plain_cluster_moves_to_tls(run: Run) -> None:
             with held_lock(cluster):
                 cluster.secure_peers(first)
                 restart(cluster, first, 'peer-tls', 'prefer')
-                await_that('it alarms', lambda: first.has_alarm('plain connections are served: of n2, n3'))
+                await_that('it alarms', lambda: has_alarm_with(
+                    first, 'plaintext-in-use', 'sources', 'n2, n3'))
                 cluster.await_advice('tls-next', '--peer-tls prefer', 'n2, n3')
                 for member in others:
                     cluster.secure_peers(member)
                     restart(cluster, member, 'peer-tls', 'prefer')
-                cluster.await_advice('tls-next', 'Restart one at a time with --peer-tls require')
+                cluster.await_advice('tls-next', 'Restart the members one at a time with --peer-tls require')
                 for member in cluster.members:
                     restart(cluster, member, 'peer-tls', 'require')
                 cluster.await_advice('tls-next', '--tls-client-ca and --tls prefer')
@@ -79,7 +80,7 @@ def test_a_plain_cluster_moves_to_tls(run: Run) -> None:
                     cluster.secure_clients(member)
                     member.context = None
                     restart(cluster, member, 'tls', 'prefer')
-                cluster.await_advice('tls-next', '--tls require would cut off 127.0.0.1')
+                cluster.await_advice('tls-next', '--tls require would disconnect 127.0.0.1')
             for member in cluster.members:
                 member.context = cluster.context(cluster.tester)
             with held_lock(cluster):
@@ -106,9 +107,10 @@ def test_a_cluster_moves_to_other_cas(run: Run) -> None:
                 renew(member, 'peer-ca', both)
                 renew(member, 'tls-client-ca', old_clients.file, clients.file)
                 if member.name == 'n1':
-                    cluster.await_advice('ca-next', 'its --peer-ca lacks the CA CN=member-ca', 'n2, n3')
-            cluster.await_advice('ca-next', 'out of --peer-ca would cut off n1, n2, n3')
-            cluster.await_advice('ca-next', 'out of --tls-client-ca would cut off tester')
+                    cluster.await_advice('ca-next', 'its --peer-ca does not contain the CA CN=member-ca',
+                                         'n2, n3')
+            cluster.await_advice('ca-next', 'from --peer-ca would disconnect n1, n2, n3')
+            cluster.await_advice('ca-next', 'from --tls-client-ca would disconnect tester')
             cluster.tester = clients.sign('tester')
             replace(mine, cluster.tester)
             for member in cluster.members:
@@ -130,7 +132,7 @@ def test_prefer_outlasts_a_wrong_certificate_and_takes_up_tls_again(run: Run) ->
         first, _, third = cluster.members
         give(third, 'peer-cert', cluster.member_ca.sign('n3', ends=-60))
         cluster.start()
-        cluster.await_advice('tls-next', '--peer-tls require would cut off n1, n2, n3')
+        cluster.await_advice('tls-next', '--peer-tls require would disconnect n1, n2, n3')
         assert plain_members(first) == ['n3']
         await_log(first, 'its certificate has expired')
         renew(third, 'peer-cert', cluster.member_ca.sign('n3'))
@@ -143,6 +145,6 @@ def test_prefer_takes_up_tls_when_a_certificate_has_become_valid(run: Run) -> No
         cluster.secure()
         give(cluster.members[2], 'peer-cert', cluster.member_ca.sign('n3', begins=8))
         cluster.start()
-        await_log(cluster.members[0], 'its certificate is not valid yet')
+        await_log(cluster.members[0], 'its certificate is not yet valid')
         await_that('n3 speaks plain', lambda: plain_members(cluster.members[0]))
         await_that('nobody speaks plain', lambda: not any(map(plain_members, cluster.members)))

@@ -4,6 +4,7 @@ import ssl
 import time
 from pathlib import Path
 
+from e2e.tls.helpers import has_alarm_with, reload_failed
 from support.asking import await_that
 from support.authority import Authority, replace
 from support.member import Member
@@ -35,7 +36,7 @@ def test_the_peers_port_refuses_all_but_members(run: Run) -> None:
         for certificate, outcome in [(None, 'CERTIFICATE_REQUIRED'), (cluster.tester, 'UNKNOWN_CA'),
                                      (cluster.member_ca.sign('n2', ends=-60), 'CERTIFICATE_EXPIRED'),
                                      (stolen, 'CERTIFICATE_REVOKED'),
-                                     (cluster.member_ca.sign('n2'), 'no hello')]:
+                                     (cluster.member_ca.sign('n2'), 'the peer handshake timed out')]:
             assert outcome in refusal_at_peer_port(cluster, certificate), outcome
         assert 'PROTOCOL_VERSION' in refusal_at_peer_port(cluster, stolen, ssl.TLSVersion.TLSv1_2)
 
@@ -70,7 +71,8 @@ def test_a_certificate_names_the_member_or_its_host(run: Run) -> None:
         give(third, 'peer-cert', cluster.member_ca.sign('n2', 'IP:127.0.0.2'))
         third.start()
         for member in first, third:
-            await_log(member, 'of n2, does not name the member n3 or its recorded host 127.0.0.1')
+            await_log(member, 'its certificate for n2')
+            await_log(member, 'does not name the member n3 or its recorded host 127.0.0.1')
         cluster.write('without-n3')
         assert not is_in(third)
         renew(third, 'peer-cert', cluster.member_ca.sign('n3'))
@@ -86,8 +88,8 @@ def test_a_plain_member_is_refused_and_both_say_why(run: Run) -> None:
         set_option(third, 'peer-tls', 'off')
         third.start()
         for member in first, third:
-            await_log(member, 'it speaks plain, and this member has --peer-tls require')
-        await_log(third, 'it speaks TLS, and this member has no --peer-cert')
+            await_log(member, 'it uses plaintext, but this member has --peer-tls require')
+        await_log(third, 'it uses TLS, but this member has no --peer-cert')
         cluster.write('without-n3')
         assert not is_in(third)
 
@@ -103,10 +105,11 @@ def test_a_revocation_cuts_a_member_off(run: Run) -> None:
         for member in others:
             renew(member, 'peer-crl', revoked)
         await_that('n3 is out', lambda: not is_in(third))
-        await_log(third, 'it says that our certificate is revoked')
+        await_log(third, 'it reports that our certificate is revoked')
         cluster.write('without-n3')
         renew(third, 'peer-crl', revoked)
-        await_that('it alarms', lambda: third.has_alarm('is revoked'))
+        await_that('it alarms',
+                   lambda: has_alarm_with(third, 'peer-certificate-invalid', 'reason', 'is revoked'))
         renew(third, 'peer-cert', cluster.member_ca.sign('n3'))
         cluster.expect_whole()
 
@@ -122,7 +125,7 @@ def test_open_connections_outlive_the_date_and_new_ones_need_grace(run: Run) -> 
             give(member, 'peer-cert', cluster.member_ca.sign(member.name, ends=life))
         cluster.start()
         await_that('all have expired', lambda: time.time() > began + life and all(
-            each.has_alarm('has expired') for each in cluster.members))
+            each.alarm('certificate-expired') for each in cluster.members))
         for member in cluster.members:
             renew(member, 'peer-ca', cluster.member_ca.file, cluster.member_ca.revoke())
         cluster.expect_whole()
@@ -149,7 +152,7 @@ def test_a_newcomer_joins_with_the_certificate_of_a_member(run: Run) -> None:
         set_option(newcomer, 'join', f'https://127.0.0.1:{cluster.members[0].port}')
         set_option(newcomer, 'join-ca', cluster.member_ca.file)
         newcomer.start()
-        assert newcomer.wait() == 1 and 'only clients that show a certificate' in newcomer.log()
+        assert newcomer.wait() == 1 and 'requires a client certificate' in newcomer.log()
         set_option(newcomer, 'join-ca')
         cluster.secure_peers(newcomer)
         newcomer.start()
@@ -167,7 +170,7 @@ def test_a_killed_leader_is_known_dead(run: Run) -> None:
             leader.kill()
             for other in cluster.members:
                 if other is not leader:
-                    await_log(other, 'member is gone')
+                    await_log(other, 'event=peer-down')
                     cluster.write('after', through=other)
 
 
@@ -177,7 +180,7 @@ def test_a_certificate_of_another_member_is_not_taken_over(run: Run) -> None:
         cluster.start()
         first, second, _ = cluster.members
         replace(file_of(second, 'peer-cert'), file_of(first, 'peer-cert'))
-        await_that('it alarms', lambda: second.has_alarm('peer-cert.pem does not name the member n2'))
+        await_that('it alarms', lambda: reload_failed(second, 'peer-cert.pem does not name the member n2'))
         first.stop()
         cluster.start()
         cluster.members[2].stop()
@@ -198,7 +201,8 @@ def test_a_new_recorded_host_cuts_nobody_off_and_admits_a_newcomer(run: Run) -> 
         for member in cluster.members:
             address = f'localhost:{member.peer_port}'
             assert cluster.gavel(f'member update {member.name} --peer-address {address}').returncode == 0
-            await_that('it alarms', lambda: member.has_alarm('or its recorded host localhost'))
+            await_that('it alarms', lambda: has_alarm_with(member, 'peer-certificate-invalid', 'reason',
+                                                           'or its recorded host localhost'))
         cluster.expect_whole()
         for member in cluster.members:
             renew(member, 'peer-cert', cluster.member_ca.sign('host', 'DNS:localhost'))

@@ -4,7 +4,7 @@ import ssl
 from itertools import permutations
 from pathlib import Path
 
-from e2e.tls.helpers import STREAM, read_until
+from e2e.tls.helpers import STREAM, has_alarm_with, read_until, reload_failed
 from support.asking import await_that
 from support.authority import DAY, Authority, replace
 from support.run import Run
@@ -73,8 +73,8 @@ def test_an_alarm_names_the_file_of_a_doubtful_list(run: Run) -> None:
         give(member, 'peer-crl', Authority(cluster.folder / 'other').revoke())
         give(member, 'peer-ca', cluster.member_ca.file, cluster.member_ca.revoke(due=-DAY))
         cluster.start()
-        await_that('it alarms', lambda: member.has_alarm('(--peer-ca) is overdue')
-                   and member.has_alarm('(--peer-crl) is signed by no CA'))
+        await_that('it alarms', lambda: has_alarm_with(member, 'crl-overdue', 'file', '(--peer-ca)')
+                   and has_alarm_with(member, 'crl-untrusted', 'file', '(--peer-crl)'))
 
 
 def test_neither_a_forged_list_nor_a_revoked_certificate_is_taken_over(run: Run) -> None:
@@ -85,8 +85,8 @@ def test_neither_a_forged_list_nor_a_revoked_certificate_is_taken_over(run: Run)
         cluster.start()
         replace(file_of(member, 'tls-client-crl'), Authority(cluster.folder / 'forger', 'member-ca').revoke())
         replace(file_of(member, 'peer-cert'), stolen)
-        await_that('it alarms', lambda: member.has_alarm('that its CA has not signed')
-                   and member.has_alarm('not in force: --peer-cert'))
+        await_that('it alarms', lambda: reload_failed(member, 'is not signed by its CA')
+                   and reload_failed(member, '--peer-cert: '))
         assert not passes(cluster, stolen)
 
 
@@ -102,7 +102,7 @@ def test_a_new_list_counts_beside_a_stray_one_and_for_a_certificate_that_comes_w
         replace(file_of(member, 'peer-crl'), *lists)
         replace(file_of(member, 'peer-cert'), stolen)
         member.send(signal.SIGCONT)
-        await_that('it alarms', lambda: member.has_alarm('not in force: --peer-cert'))
+        await_that('it alarms', lambda: reload_failed(member, '--peer-cert: '))
         assert not passes(cluster, stolen)
 
 
@@ -112,7 +112,7 @@ def test_a_forged_list_of_the_other_port_refuses_a_start(run: Run) -> None:
         member, forged = cluster.members[0], Authority(cluster.folder / 'forger', 'client-ca').revoke()
         for option in 'peer-crl', 'tls-client-crl':
             give(member, option, forged)
-            expect_refused_start(member, 'that its CA has not signed')
+            expect_refused_start(member, 'is not signed by its CA')
 
 
 def test_a_revoked_certificate_replaces_no_expired_one(run: Run) -> None:
@@ -125,7 +125,7 @@ def test_a_revoked_certificate_replaces_no_expired_one(run: Run) -> None:
         member.context.check_hostname, member.context.verify_mode = False, ssl.CERT_NONE
         cluster.start()
         replace(file_of(member, 'tls-cert'), stolen)
-        await_that('it alarms', lambda: member.has_alarm('not in force: --tls-cert'))
+        await_that('it alarms', lambda: reload_failed(member, '--tls-cert: '))
 
 
 def test_a_list_reaches_the_cas_of_the_other_port(run: Run) -> None:
@@ -196,7 +196,7 @@ def test_a_ca_file_alone_does_not_revoke_the_member(run: Run) -> None:
         renew(member, 'peer-cert', middle.sign('n1'))
         # The list is issued again, with the same entries.
         replace(file_of(member, 'peer-ca'), root.file, superseded, root.revoke(due=40 * DAY))
-        await_that('it alarms', lambda: member.has_alarm('not in force: --peer-cert'))
+        await_that('it alarms', lambda: reload_failed(member, '--peer-cert: '))
 
 
 def test_the_list_of_a_namesake_does_not_cover_a_forged_one(run: Run) -> None:
@@ -208,7 +208,7 @@ def test_the_list_of_a_namesake_does_not_cover_a_forged_one(run: Run) -> None:
         give(member, 'tls-client-crl', old.revoke(), new.revoke(stolen := new.sign('stolen')))
         cluster.start()
         replace(file_of(member, 'tls-client-crl'), old.revoke(), forger.revoke())
-        await_that('it alarms', lambda: member.has_alarm('that its CA has not signed'))
+        await_that('it alarms', lambda: reload_failed(member, 'is not signed by its CA'))
         assert not passes(cluster, stolen)
 
 
@@ -219,7 +219,7 @@ def test_a_start_takes_the_list_of_a_ca_that_only_the_clients_still_have(run: Ru
         give(member, 'tls-client-ca', cluster.client_ca.file, old.file)
         give(member, 'peer-crl', old.revoke())
         cluster.start()
-        assert member.status()['alarms'] == []
+        assert member.status()['active_alarms'] == []
 
 
 def test_a_certificate_for_clients_is_judged_by_every_list(run: Run) -> None:
@@ -231,6 +231,6 @@ def test_a_certificate_for_clients_is_judged_by_every_list(run: Run) -> None:
         cluster.start()
         for certificate in stolen.values():
             replace(file_of(member, 'tls-cert'), certificate)
-            await_that('it alarms', lambda: member.has_alarm('tls-cert.pem is revoked'))
+            await_that('it alarms', lambda: reload_failed(member, 'tls-cert.pem is revoked'))
             renew(member, 'tls-cert', cluster.member_ca.sign('n1', LOOPBACK))
-            await_that('the alarm ends', lambda: not member.status()['alarms'])
+            await_that('the alarm ends', lambda: not member.status()['active_alarms'])

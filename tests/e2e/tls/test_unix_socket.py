@@ -47,7 +47,7 @@ def test_the_doctor_says_whom_it_cannot_ask(run: Run) -> None:
                    and ran.stdout.split() == ['not-asked'] * 2)
         assert f'--endpoint unix:{path}' in at_home(cluster, 'doctor').stdout
         top = at_home(cluster, 'top --once --interval 100ms').stdout
-        assert top.count('not-asked') == 2 and 'away' not in top, top
+        assert top.count('not-asked') == 2 and 'away' not in top and 'error: ' not in top, top
         assert 'not-asked' not in cluster.gavel(f'doctor -o value --endpoint unix:{path}').stdout
         wrong = cluster.gavel(f'doctor -o value --endpoint unix:{path} --ca {cluster.client_ca.file}')
         assert wrong.returncode == 1 and 'tls-mismatch' in wrong.stdout, wrong
@@ -70,9 +70,10 @@ def test_a_member_that_is_cut_off_does_not_speak_for_the_others(run: Run) -> Non
         assert all(each.serves() for each in others)
         await_that('it has lost its leader', lambda: not alone.status()['leader_id'])
         told = at_home(cluster, 'doctor').stdout
-        assert '(no-leader-known)' in told and 'recover' not in told and 'nobody leads' not in told, told
-        assert '(quorum-unknown)' in told and 'it is not known how many of 3' in told, told
-        assert 'not all could be asked' in at_home(cluster, 'top --once --interval 100ms').stdout
+        assert '(no-leader-known)' in told and 'recover' not in told and '(no-leader)' not in told, told
+        assert 'leader unknown' in told, told
+        assert '(quorum-unknown)' in told and 'fault tolerance unknown' in told, told
+        assert 'not all could be queried' in at_home(cluster, 'top --once --interval 100ms').stdout
         assert alone.metric('gavel_tls_handshakes_failed_total') == 0
 
 
@@ -93,8 +94,8 @@ def test_a_member_tells_of_two_others_that_do_not_hear_each_other(run: Run) -> N
 
         await_that('its health says so', is_told)
         told = at_home(cluster, 'doctor')
-        assert told.returncode == 1 and 'n2, n3: both run' in told.stdout, told
-        assert '0 of 3 voters may be lost' in told.stdout, told
+        assert told.returncode == 1 and 'n2, n3: both members are running' in told.stdout, told
+        assert '0 of 3 voters can fail' in told.stdout, told
 
 
 def test_the_port_for_members_says_what_it_is_by_tls_too(run: Run) -> None:
@@ -103,8 +104,8 @@ def test_the_port_for_members_says_what_it_is_by_tls_too(run: Run) -> None:
         cluster.start()
         member = cluster.members[0]
         said = cluster.gavel(f'--endpoint https://127.0.0.1:{member.peer_port} get key')
-        assert said.returncode == 125 and 'the port for members' in said.stderr, said
-        await_that('it logs the cause', lambda: 'it speaks HTTP, as a client does' in member.log())
+        assert said.returncode == 125 and 'may be the peer port' in said.stderr, said
+        await_that('it logs the cause', lambda: 'HTTP client connecting to the peer port' in member.log())
 
 
 def test_streams_waits_and_large_values_pass(run: Run) -> None:
@@ -133,7 +134,7 @@ def test_it_is_not_named_as_a_plain_client(run: Run) -> None:
         cluster.start()
         assert at_home(cluster, 'put a 1').returncode == 0
         assert '1 member' in at_home(cluster, 'doctor').stdout
-        assert cluster.members[0].has_alarm('nobody uses one')
+        assert cluster.members[0].alarm('plaintext-allowed')
 
 
 def test_the_own_user_gets_in_when_all_connections_are_taken(run: Run) -> None:
@@ -158,8 +159,8 @@ def test_only_a_dead_socket_is_replaced(run: Run) -> None:
         path = give_socket(member)
         cluster.start()
         (notes := other.volume / 'notes').write_text('kept')
-        for place, words in [(path, 'another process listens there'), (notes, 'no socket has this name'),
-                             (other.volume / 'none/a', 'its folder is missing')]:
+        for place, words in [(path, 'another process is listening'), (notes, 'is not a socket'),
+                             (other.volume / 'none/a', 'its directory does not exist')]:
             set_option(other, 'socket', place)
             expect_refused_start(other, words)
         assert notes.read_text() == 'kept' and at_home(cluster, 'put a 1').returncode == 0
@@ -180,5 +181,5 @@ def test_a_socket_that_nobody_asked_for_stops_no_member(run: Run) -> None:
         cluster.start()
         told = cluster.gavel(f'status -o json --endpoint unix://{folder}/gaveld.sock')
         assert json.loads(told.stdout)[0]['name'] == 'n1'
-        await_that('the others warn', lambda: ['there is no Unix socket' in each.log()
+        await_that('the others warn', lambda: ['event=socket-unavailable' in each.log()
                                                for each in cluster.members] == [False, True, True])

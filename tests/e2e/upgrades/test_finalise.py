@@ -19,34 +19,34 @@ def test_an_operator_is_told_each_step_and_all_data_stays(run: Run) -> None:
         first, *others = cluster.members
         use_everything(cluster, first)
         before = told_by(first)
-        assert 'know only format level 1' in gavel(cluster, 'upgrade', code=125)
+        assert 'support only format level 1' in gavel(cluster, 'upgrade', code=125)
 
         change_program(cluster, first, run.programs / 'gaveld')
         await_that('the quiet state is compared', lambda: first.status()['compared'] > 0)
-        assert f'n2, n3: its program does not know format level {NEWEST}' in gavel(cluster, 'doctor')
+        assert f'n2, n3: its version does not support format level {NEWEST}' in gavel(cluster, 'doctor')
         new, old = (line.split()[9:] for line in gavel(cluster, 'status').splitlines()[1:3])
         assert new[:2] == ['1', f'1-{NEWEST}'] and int(new[2]) > 0 and old[:2] == ['1', '1'], (new, old)
-        assert gavel(cluster, 'upgrade', code=125).count('knows only format level 1') == 2
+        assert gavel(cluster, 'upgrade', code=125).count('supports only format levels up to 1') == 2
         refusal = gavel(cluster, 'member', 'update', 'n2', '--peer-address=127.0.0.1:1', code=125)
         assert 'needs-level' in refusal, refusal
 
         for member in others:
             change_program(cluster, member, run.programs / 'gaveld')
-        await_that('the rise is recalled', lambda: first.has_alarm('run gavel upgrade'))
+        await_that('the rise is recalled', lambda: first.alarm('upgrade-available'))
         await_that('all are compared', lambda: all(each.status()['compared'] for each in cluster.members))
         assert 'Run gavel upgrade' in gavel(cluster, 'doctor')
-        assert 'can rise' in gavel(cluster, 'upgrade', '--dry-run')
+        assert 'can be upgraded' in gavel(cluster, 'upgrade', '--dry-run')
         others[0].stop()
-        assert 'member 2 (n2) is not heard from' in gavel(cluster, 'upgrade', code=125)
+        assert 'member 2 (n2) is unreachable' in gavel(cluster, 'upgrade', code=125)
         cluster.start()
         assert [each.status()['marked_level'] for each in cluster.members] == [1, 1, 1]
 
-        assert f'rose from format level 1 to {NEWEST}' in gavel(cluster, 'upgrade')
+        assert f'upgraded the cluster from format level 1 to {NEWEST}' in gavel(cluster, 'upgrade')
 
         await_level(cluster, NEWEST)
         assert first.metric('gavel_format_level') == NEWEST
         await_that('the rise is logged', lambda: f'format_level={NEWEST}' in first.log())
-        assert 'already' in gavel(cluster, 'upgrade')
+        assert 'already at format level' in gavel(cluster, 'upgrade')
         await_that('no alarm is left', lambda: not any(each.status()['alarms'] for each in cluster.members))
         expect_kept(before, told_by(first))
         assert not any('malformed' in each.log() for each in cluster.members)
@@ -68,7 +68,8 @@ def test_the_latest_release_blocks_the_upgrade_and_is_refused_after_it(run: Run)
             change_program(cluster, member, run.programs / 'gaveld')
         await_that('n3 has reported', lambda: all(
             call(each, 'GET', 'members/3')['newest_level'] == level for each in others))
-        assert gavel(cluster, 'upgrade', code=125).count(f'knows only format level {level}') == 1
+        refusal = gavel(cluster, 'upgrade', code=125)
+        assert refusal.count(f'supports only format levels up to {level}') == 1, refusal
         assert [each.status()['marked_level'] for each in cluster.members] == 3 * [level]
 
         change_program(cluster, last, run.programs / 'gaveld')
@@ -81,14 +82,14 @@ def test_the_latest_release_blocks_the_upgrade_and_is_refused_after_it(run: Run)
         joining = cluster.add()
         joining.gaveld = gaveld_of(level)
         joining.start()
-        assert joining.wait() == 1 and "does not know the cluster's format level" in joining.log()
+        assert joining.wait() == 1 and "does not support the cluster's format level" in joining.log()
 
 
 def test_no_rise_begins_beside_a_member_that_has_just_gone_back(run: Run) -> None:
     with Cluster(run) as cluster:
         upgrade_programs(cluster)
         first, _, last = cluster.members
-        assert 'can rise' in gavel(cluster, 'upgrade', '--dry-run')
+        assert 'can be upgraded' in gavel(cluster, 'upgrade', '--dry-run')
         last.stop()
         last.gaveld = gaveld_of(1)
         cluster.start()
@@ -104,7 +105,7 @@ def test_a_new_cluster_rises_by_itself_unless_the_release_is_among_its_founders(
     with Cluster(run) as cluster:
         start(cluster, run.programs / 'gaveld', run.programs / 'gaveld', gaveld_of(1))
         change_program(cluster, cluster.members[2], run.programs / 'gaveld')
-        await_that('the rise is recalled', lambda: cluster.members[0].has_alarm('run gavel upgrade'))
+        await_that('the rise is recalled', lambda: cluster.members[0].alarm('upgrade-available'))
         change_program(cluster, cluster.members[0], gaveld_of(1))
         expect_one_state(cluster)
 
@@ -119,7 +120,8 @@ def test_only_a_newcomer_that_knows_the_level_joins_by_log_or_by_snapshot(run: R
             newcomer = cluster.add()
             newcomer.gaveld = gaveld_of(1)
             newcomer.start()
-            assert newcomer.wait() == 1 and "does not know the cluster's format level" in newcomer.log()
+            assert newcomer.wait() == 1
+            assert "does not support the cluster's format level" in newcomer.log()
             newcomer.gaveld = run.programs / 'gaveld'
             cluster.start()
             assert ('installed a snapshot' in newcomer.log()) == bool(fillers)

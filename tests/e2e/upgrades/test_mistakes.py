@@ -91,4 +91,4 @@ def test_the_members_that_are_away_are_named_without_a_leader(run: Run) -> None:
         del cluster.members[1:]
         said = gavel(cluster, 'upgrade', code=125)
         assert 'no-leader' in said and 'member rm' not in said, said
-        assert said.count('is not heard from') == 2 and 'begun' not in said, said
+        assert said.count('is unreachable') == 2 and 'begun' not in said and 'started' not in said, said

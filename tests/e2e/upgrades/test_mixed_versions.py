@@ -1,14 +1,17 @@
 """What a command does, what members send each other and what directories hold are as each release knows."""
+import json
 import signal
 from collections.abc import Iterator
 from itertools import permutations
 from pathlib import Path
+from typing import Any
 
-from e2e.upgrades.usage import (await_level, expect_one_state, let_lead, let_sessions_lapse, start,
-                                start_at_level, use_everything)
+from e2e.upgrades.usage import (await_level, call, expect_one_state, gavel, let_lead, let_sessions_lapse,
+                                start, start_at_level, use_everything)
 from support.asking import await_that
 from support.cluster import Cluster
 from support.levels import RELEASES, gaveld_of
+from support.member import Member
 from support.run import Run
 
 
@@ -86,3 +89,45 @@ def test_a_member_takes_a_snapshot_from_the_other_program_and_then_changes_its_o
 
             use_everything(cluster, late)
             expect_one_state(cluster)
+
+
+def alarm_findings(report: Any) -> list[tuple[str, str | None, str]]:
+    return [(each['who'], each.get('alarm'), each['what'])
+            for each in report['findings'] if each['code'] == 'alarm']
+
+
+def test_each_program_reports_the_alarms_of_the_other_in_its_own_form(run: Run) -> None:
+    """Every member raises the alarm of a quota, so each finding must name all three."""
+    level = RELEASES[-1]
+    with Cluster(run) as cluster:
+        start(cluster, run.programs / 'gaveld', gaveld_of(level), gaveld_of(level))
+        await_level(cluster, level)
+        new, old, _ = cluster.members
+        call(new, 'PUT', 'quotas/app/', {'keys': 10})
+        for number in range(10):
+            cluster.write(f'app/{number}')
+
+        def alarms_at(member: Member) -> list[tuple[str, str | None, str]]:
+            return alarm_findings(call(member, 'GET', 'health'))
+
+        coded = [('n1, n2, n3', 'quota-usage', "prefix 'app/' uses 10 of its quota of 10 keys")]
+        released = "the quota of 'app/' in keys is nearly used up: 10 of 10"
+        await_that('the new member has the code for all', lambda: alarms_at(new) == coded)
+        await_that('the old member has the released wording for all',
+                   lambda: alarms_at(old) == [('n1, n2, n3', None, released)])
+        assert alarm_findings(json.loads(gavel(cluster, 'doctor', '-o', 'json', code=1))) == coded
+        assert new.alarm('quota-usage')['severity'] == 'critical' and new.has_alarm(released)
+
+
+def test_an_upgrade_through_a_member_of_the_previous_release_is_blocked(run: Run) -> None:
+    level = RELEASES[-1]
+    with Cluster(run) as cluster:
+        start(cluster, gaveld_of(level), run.programs / 'gaveld', gaveld_of(level))
+        await_level(cluster, level)
+        old = cluster.members[0]
+        await_that('the old member knows the new one', lambda: any(
+            each.get('newest_level', 0) > level for each in call(old, 'GET', 'members')['members']))
+
+        refusal = gavel(cluster, 'upgrade', '--dry-run', code=125)
+
+        assert 'upgrade-blocked' in refusal and 'by n1, n3;' in refusal

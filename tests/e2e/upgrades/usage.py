@@ -58,7 +58,7 @@ def start_at_level(cluster: Cluster, level: int) -> None:
 
 
 def finalise_upgrade(cluster: Cluster, level: int) -> None:
-    assert f'rose from format level {level} to {NEWEST}' in gavel(cluster, 'upgrade')
+    assert f'upgraded the cluster from format level {level} to {NEWEST}' in gavel(cluster, 'upgrade')
     await_level(cluster, NEWEST)
 
 

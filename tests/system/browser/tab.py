@@ -23,8 +23,8 @@ def program(name: str) -> str:
 
 
 class Tab:
-    def __init__(self, member: Member, port: int = 0) -> None:
-        self.origin = f'http://127.0.0.1:{port or member.port}'
+    def __init__(self, member: Member | None, port: int = 0) -> None:
+        self.origin = f'http://127.0.0.1:{port or member and member.port}'
         options: Any = ChromeOptions()
         options.binary_location = program('chromium')
         for each in [*QUIET, *(['--no-sandbox'] if os.geteuid() == 0 else [])]:

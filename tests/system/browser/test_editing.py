@@ -1,4 +1,4 @@
-"""docs/page.md: somebody changes a value."""
+"""docs/web-ui.md: editing a value."""
 from selenium.webdriver import Keys
 
 from support.cluster import Cluster
@@ -24,50 +24,50 @@ def test_a_value_is_changed_against_a_schema_and_a_faster_writer_and_back(run: R
         tab.sees('deploy-bot', 'release 4.11', f'{len(first)} bytes')
         tab.examine('folder')
         tab.press('limits')
-        tab.sees('12345678901234567890.10', 'Schema of')
+        tab.sees('12345678901234567890.10', 'Schema')
         tab.examine('key')
 
-        tab.press('Change…')
+        tab.press('Edit…')
         tab.type_over(first.decode().replace('100', '"many"'))
-        tab.press('See what changes')
+        tab.press('Review changes')
         tab.sees('"rate": 100', '"rate": "many"', within='.diff')
         assert not tab.writes()
-        tab.press('Put version 2')
-        tab.sees('Nothing was written', '/rate')
+        tab.press('Save version 2')
+        tab.sees('The change was not applied', '/rate')
 
-        tab.press('Go on writing')
+        tab.press('Continue editing')
         tab.type_over(first.decode().replace('100', '250'))
-        tab.press('See what changes')
+        tab.press('Review changes')
         put(member, key, first.replace(b'100', b'120'), JSON, 'bob')
-        tab.sees('bob has changed it meanwhile, to version 2', '"rate": 250', '"rate": 120')
-        assert tab.is_dead('Put version 2')
+        tab.sees('bob saved version 2 while you were editing', '"rate": 250', '"rate": 120')
+        assert tab.is_dead('Save version 2')
         tab.examine('faster')
-        tab.press('See yours against version 2')
+        tab.press('Compare with version 2')
         tab.enter('[name=reason]')
         tab.type('für die Spitzen', Keys.TAB, 'ada')
         tab.examine('change')
-        tab.press('Put version 3')
-        tab.sees('was put as version 3', 'für die Spitzen')
+        tab.press('Save version 3')
+        tab.sees('was saved as version 3', 'für die Spitzen')
         assert value_of(member, key) == first.replace(b'100', b'250')
         assert call(member, 'GET', f'history?key={key}')['changes'][0]['author'] == 'ada'
 
-        tab.go(f'config/{key}?at={revision}', 'This is version 1', 'It is version 3 now')
+        tab.go(f'config/{key}?at={revision}', 'This is version 1', 'The current version is 3')
         tab.examine('old-version')
-        tab.press('Back to version 1…')
+        tab.press('Roll back to version 1…')
         tab.type(Keys.ENTER, Keys.ENTER)
-        tab.press('Leave it as it is')
+        tab.press('Cancel')
         assert tab.writes() == ['PUT', 'PUT']
-        tab.press('Back to version 1…')
-        tab.press('Put version 1 back')
-        tab.sees('was put as version 4')
+        tab.press('Roll back to version 1…')
+        tab.press('Roll back to version 1')
+        tab.sees('was saved as version 4')
         assert value_of(member, key) == first
 
         deleted = call(member, 'DELETE', f'config/{key}')['revision']
-        tab.sees('The key is deleted now')
-        tab.press('Back to version 1…')
+        tab.sees('The key has been deleted')
+        tab.press('Roll back to version 1…')
         tab.sees(f'gavel rollback {key} --to {revision} --if-as-at {deleted}')
-        tab.press('Put version 1 back')
-        tab.sees('was put as version 1', 'from before a deletion')
+        tab.press('Roll back to version 1')
+        tab.sees('was saved as version 1', 'before the key was deleted')
         assert value_of(member, key) == first
 
 
@@ -76,15 +76,15 @@ def test_a_draft_stays_when_the_version_in_the_address_turns_old(run: Run) -> No
         cluster.start()
         member = cluster.members[0]
         tab.go(f'config/a?at={put(member, "a", b"one")}', 'one')
-        tab.press('Change…')
+        tab.press('Edit…')
         tab.type_over('mi')
         put(member, 'a', b'two', 'text/plain', 'bob')
-        tab.sees('bob has changed it meanwhile')
+        tab.sees('bob saved version 2 while you were editing')
         tab.type('ne')
         tab.examine('draft-beside-old')
-        tab.press('See yours against version 2')
-        tab.press('Put version 3')
-        tab.sees('was put as version 3')
+        tab.press('Compare with version 2')
+        tab.press('Save version 3')
+        tab.sees('was saved as version 3')
         assert value_of(member, 'a') == b'mine'
 
 
@@ -94,32 +94,32 @@ def test_bytes_stay(run: Run) -> None:
         member = cluster.members[0]
         put(member, 'saved', '\ufeff\r\nä = 1\r\nb = 2\nc'.encode(), 'text/plain; charset=utf-8')
         tab.go('config/saved', 'U+FEFF', 'CR LF')
-        tab.press('Change…')
+        tab.press('Edit…')
         tab.type_over('\nä = 1\nnew\nb = 2\nc')
-        tab.press('See what changes')
-        tab.press('Put version 2')
-        tab.sees('was put as version 2', 'text/plain; charset=utf-8')
+        tab.press('Review changes')
+        tab.press('Save version 2')
+        tab.sees('was saved as version 2', 'text/plain; charset=utf-8')
         assert value_of(member, 'saved') == '\ufeff\r\nä = 1\r\nnew\r\nb = 2\nc'.encode()
 
         loose = "{command: 'rm -rf /tmp/a /tmp/b', greeting: 'Good morning, all', n: 1}"
         put(member, 'loose', loose.replace('n: 1', 'n\u200d\U000e0041').encode(), 'application/json5')
         tab.go('config/loose', loose.replace('n: 1', 'nU+200DU+E0041'))
         call(member, 'PUT', 'schemas/loose?force=true', {})
-        tab.sees('Schema of')
+        tab.sees('Schema')
 
         for number in range(22):
             put(member, 'old', b'%d' % number)
         call(member, 'DELETE', 'config/old')
-        tab.go('config/old', 'It was deleted at')
+        tab.go('config/old', 'This key was deleted at')
         tab.press('Older versions')
         tab.misses('Older versions')
-        tab.sees('It was deleted at')
+        tab.sees('This key was deleted at')
 
         for key, value, shown in (('latin', b'gr\xfc\xdf', '67 72 fc df'), ('large', b'x' * 65537, 'xxxx')):
             put(member, key, value)
             tab.go(f'config/{key}', f'gavel put {key} --file FILE --content-type text/plain')
-            assert shown not in tab.text() and 'Change…' not in tab.text()
-            tab.press('Show it here')
+            assert shown not in tab.text() and 'Edit…' not in tab.text()
+            tab.press('Show value')
             tab.sees(shown)
 
 
@@ -132,19 +132,19 @@ def test_an_answer_that_did_not_come_is_asked_for_again(run: Run) -> None:
         put(member, 'a', b'one')
         with Tab(member, proxy.port) as tab:
             tab.go('config/a', 'one')
-            tab.press('Change…')
+            tab.press('Edit…')
             tab.type_over('two')
-            tab.press('See what changes')
-            tab.press('Put version 2')
+            tab.press('Review changes')
+            tab.press('Save version 2')
             tab.sees('1 new')
             tab.press('Members')
-            tab.misses('What changes')
+            tab.misses('Changes from version')
             faults.release_responses.set()
-            tab.press('Back to what you wrote')
-            tab.sees('it may have been written')
+            tab.press('Return to your draft')
+            tab.sees('the change may have been applied')
             faults.inject(Fault.NONE)
-            tab.press('Put version 2')
-            tab.sees('was put as version 2')
+            tab.press('Save version 2')
+            tab.sees('was saved as version 2')
         assert len(call(member, 'GET', 'history?key=a')['changes']) == 2
 
 
@@ -166,19 +166,19 @@ def test_a_write_with_an_expired_key_is_sent_again_only_if_it_was_not_executed(r
             };''', revision - 1)
 
         def change(text: str, version: int) -> None:
-            tab.press('Change…')
+            tab.press('Edit…')
             tab.type_over(text)
-            tab.press('See what changes')
-            tab.press(f'Put version {version}')
+            tab.press('Review changes')
+            tab.press(f'Save version {version}')
 
         change('two', 2)
-        tab.sees('was put as version 2')
+        tab.sees('was saved as version 2')
         tab.script('retained.push(0)')
         change('three', 3)
-        tab.sees('the cluster no longer remembers')
+        tab.sees('the cluster no longer has its result')
         assert value_of(member, 'a') == b'two'
-        tab.press('Put version 3')
-        tab.sees('was put as version 3')
+        tab.press('Save version 3')
+        tab.sees('was saved as version 3')
         rejected, renewed, unknown, fresh = (key.split('.') for key in tab.script('return window.keys'))
         client = rejected[1]
         assert rejected[:3] == ['gavel-seq', client, '1'] and int(rejected[3]) >= revision
@@ -205,20 +205,20 @@ def test_users_text_is_text_on_every_view(run: Run) -> None:
             assert '\u202e' not in tab.driver.title
             tab.examine(f'hostile-{view}')
 
-        tab.go('', 'What changed lately')
+        tab.go('', 'Recent changes')
         arrives('overview')
         tab.press(shown)
-        arrives('lock', 'One waits')
-        tab.press('Release by force…')
+        arrives('lock', '1 waiter')
+        tab.press('Force release…')
         tab.sees("$'\\x3cimg", within='dialog')
         arrives('release')
         tab.type(Keys.ESCAPE)
         tab.press(holder)
-        arrives('session', 'What it holds')
+        arrives('session', 'Locks held')
         tab.press('Configuration')
         tab.press(f'{shown}/')
         arrives('folder', 'bytes')
         tab.press(shown)
         arrives('key', f'</pre>{markup}U+001B[31mU+0007')
         tab.type('/', markup, Keys.ENTER)
-        arrives('search', 'What begins with')
+        arrives('search', 'Search results for')

@@ -95,7 +95,7 @@ def test_a_page_that_is_left_frees_its_locks_and_its_places(run: Run) -> None:
             page.go(page.run('return location.href') + 'src/')
             await_that('its sessions have ended', lambda: not stage.sessions(), 5)
             assert not stage.lock()['held']
-            assert 'the page was left' in page.run('return sessionStorage.loss')
+            assert 'the page was unloaded' in page.run('return sessionStorage.loss')
 
 
 def test_a_page_without_a_worker_keeps_its_lock_itself(run: Run) -> None:

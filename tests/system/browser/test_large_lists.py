@@ -1,4 +1,4 @@
-"""docs/page.md: many locks, many changes, many tabs."""
+"""docs/web-ui.md: many locks, many changes, many tabs."""
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -44,14 +44,14 @@ def test_of_100000_locks_it_shows_a_page_and_finds_any(run: Run) -> None:
         wait_for(member, 'job/099999', open_session(member, 'late'))
         tab.go('', 'job/099999', 'worker-99000')
         tab.press('All locks')
-        tab.sees('These 200 are not all', 'job/000199')
+        tab.sees('Showing 200. Type more', 'job/000199')
         tab.examine('locks')
         tab.enter('#prefix')
         tab.type('job/07777')
         tab.sees('10 locks', 'job/077779')
         assert tab.focused().startswith('INPUT')
         tab.type('x')
-        tab.sees('No lock that you may see begins with job/07777x')
+        tab.sees('No readable locks begin with job/07777x')
         tab.enter('h1, nav a')
         tab.type('/', 'job/054321', Keys.ENTER)
         tab.sees('Held by worker-54000')
@@ -79,11 +79,11 @@ def test_no_link_moves_in_30_seconds_of_changes(run: Run) -> None:
             wait_for(member, 'app/deploy', session)
         sessions, turn = stir(member, sessions, 0), 0
         views = {'': 'Held for', 'locks': 'Held for', 'locks/app/deploy': 'renewed',
-                 'config/app/': 'Last changed', 'config/app/value': 'Versions'}
+                 'config/app/': 'Modified', 'config/app/value': 'Versions'}
         for width in (1280, 390):
             tab.resize(width, 'light')
             for place, words in views.items():
-                tab.go('members', 'Who they are')
+                tab.go('members', 'Cluster members')
                 tab.go(place, words if width > 390 or place else 'app/deploy')
                 tab.script(WATCH_PLACES)
                 end = time.monotonic() + 3
@@ -91,7 +91,7 @@ def test_no_link_moves_in_30_seconds_of_changes(run: Run) -> None:
                     sessions, turn = stir(member, sessions, turn + 1), turn + 1
                 tab.sees(' new')
                 assert not (moved := tab.script('return [...moved, ...gone()]')), (place, width, moved)
-        tab.go('config/app/', 'Last changed')
+        tab.go('config/app/', 'Modified')
         call(member, 'DELETE', 'config/app/value')
         put(member, 'app/zero', b'v')
         tab.sees('1 new', 'value')
@@ -104,16 +104,16 @@ def test_what_the_pointer_rests_on_stays_there_when_findings_come_and_go(run: Ru
     with Cluster(run) as cluster, Tab(cluster.members[0]) as tab:
         cluster.start()
         put(cluster.members[0], 'a', b'1')
-        tab.go('', 'All 3 members are well', 'version 1')
+        tab.go('', 'All 3 members are healthy', 'version 1')
         link = tab.script('return document.querySelector(".changes a")')
         place = 'return arguments[0].getBoundingClientRect().top'
         ActionChains(tab.driver).move_to_element(link).perform()  # type: ignore[no-untyped-call]
         before = tab.script(place, link)
         cluster.members[2].kill()
-        tab.sees('n3 is missing')
+        tab.sees('n3 is unreachable')
         assert abs(tab.script(place, link) - before) <= 1
         cluster.start()
-        tab.sees('All 3 members are well')
+        tab.sees('All 3 members are healthy')
         assert abs(tab.script(place, link) - before) <= 1
 
 

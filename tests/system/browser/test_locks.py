@@ -1,4 +1,4 @@
-"""docs/page.md: a deployment hangs."""
+"""docs/web-ui.md: a deployment hangs."""
 import os
 import re
 import signal
@@ -16,12 +16,12 @@ from system.browser.tab import Tab
 def test_a_new_cluster_says_what_to_type_and_follows(run: Run) -> None:
     with Cluster(run, options=['--cluster-name=production']) as cluster, Tab(cluster.members[0]) as tab:
         cluster.start()
-        tab.go('', 'All 3 members are well', 'Nothing is stored here yet', 'gavel playground', 'production')
+        tab.go('', 'All 3 members are healthy', 'The cluster is empty', 'gavel playground', 'production')
         tab.examine('empty')
         tab.press('Copy')
         tab.sees('Copied')
         put(cluster.members[1], 'app/motd', b'Good morning', author='ada', reason='a first try')
-        tab.sees('app/motd version 1 ada: a first try', 'Nobody waits for a lock.')
+        tab.sees('app/motd version 1 ada: a first try', 'No locks have waiters.')
 
 
 def test_a_hanging_lock_is_found_and_released_by_force(run: Run) -> None:
@@ -34,36 +34,36 @@ def test_a_hanging_lock_is_found_and_released_by_force(run: Run) -> None:
         hold(member, 'leader/scheduler', first)
         for lock, session in (('leader/scheduler', standby), ('deploy/web', first), ('deploy/web', standby)):
             wait_for(member, lock, session)
-        tab.go('', 'Locks that others wait for', 'deploy/web', 'build-7:7410')
+        tab.go('', 'Contended locks', 'deploy/web', 'build-7:7410')
         assert tab.text().index('deploy/web') < tab.text().index('leader/scheduler')
         tab.examine('overview')
 
         tab.press('deploy/web')
-        tab.sees('Held by build-7:7410', '2 wait', 'Its session was renewed', 'process 7410 on build-7')
+        tab.sees('Held by build-7:7410', '2 waiters', 'Session renewed', 'PID 7410 on build-7')
         assert tab.focused() == 'H1 deploy/web'
         tab.examine('lock')
-        tab.press('Release by force…')
-        tab.sees('may go on working', 'TERM, then KILL', 'build-2:2410 gets the lock', within='dialog')
+        tab.press('Force release…')
+        tab.sees('may keep running', 'TERM, then KILL', 'build-2:2410 acquires the lock', within='dialog')
         tab.type(Keys.ESCAPE)
-        await_that('the focus returns', lambda: tab.focused() == 'BUTTON Release by force…')
+        await_that('the focus returns', lambda: tab.focused() == 'BUTTON Force release…')
         tab.type(Keys.ENTER, "it's off + gone")
         tab.sees(f"gavel locks break deploy/web --token {token} --session {holder} --reason 'it'\\''s off")
         tab.examine('release')
         assert not tab.writes()
         tab.press('Release from build-7:7410')
-        tab.sees('The lock was taken from build-7:7410', 'Held by build-2:2410', "it's off + gone",
-                 'Held until then by build-7:7410')
+        tab.sees('The lock was released from build-7:7410', 'Held by build-2:2410', "it's off + gone",
+                 'Was held by build-7:7410')
         assert call(member, 'GET', 'locks/deploy/web')['holders'][0]['session'] == first
 
-        tab.press('Release by force…')
+        tab.press('Force release…')
         call(member, 'DELETE', f'sessions/{first}')
-        tab.sees('build-2:2410 does not hold it any more', within='dialog')
+        tab.sees('build-2:2410 no longer holds the lock', within='dialog')
         assert tab.is_dead('Release from build-2:2410') and tab.writes() == ['DELETE']
-        tab.go(f'locks/deploy/web?token={token}', 'It has ended')
-        tab.go(f'sessions/{standby}', 'What it holds', 'deploy/web', 'leader/scheduler')
+        tab.go(f'locks/deploy/web?token={token}', 'which no current holder has')
+        tab.go(f'sessions/{standby}', 'Locks held', 'deploy/web', 'leader/scheduler')
         tab.examine('session')
         call(member, 'DELETE', f'sessions/{standby}')
-        tab.sees('it has ended')
+        tab.sees('It may have expired or been closed')
 
 
 def test_those_who_share_a_lock_stay_named_and_a_delay_is_no_freedom(run: Run) -> None:
@@ -73,16 +73,16 @@ def test_those_who_share_a_lock_stay_named_and_a_delay_is_no_freedom(run: Run) -
         ann, bob = open_session(member, 'ann'), open_session(member, 'bob')
         for session in (ann, bob):
             call(member, 'PUT', 'locks/shared', {'session': session, 'mode': 'shared'})
-        tab.go('locks/shared', 'Who holds it')
-        tab.press('Release by force…')
-        tab.sees('The other holders keep it')
+        tab.go('locks/shared', 'Holders')
+        tab.press('Force release…')
+        tab.sees('The other holders keep the lock')
         call(member, 'DELETE', f'sessions/{bob}')
-        tab.sees('has changed meanwhile', 'It has let go of the lock.')
+        tab.sees('The holders or the queue have changed', 'Has released the lock.')
         assert tab.is_dead('Release from ann') and 'bob' in tab.text('.gone')
 
         brief = call(member, 'POST', 'sessions', {'ttl': '2s', 'lock_delay': '60s'})['id']
         hold(member, 'delayed', brief)
-        tab.go('locks', 'nobody, under a delay')
+        tab.go('locks', 'lock delay')
 
 
 def test_a_holder_that_falls_silent_is_told_without_a_request(run: Run) -> None:
@@ -92,17 +92,17 @@ def test_a_holder_that_falls_silent_is_told_without_a_request(run: Run) -> None:
                    'job', '--ttl=15s', '--', 'head', '-c', '4711']
         with subprocess.Popen(command, stdin=subprocess.PIPE, start_new_session=True) as holder:
             try:
-                tab.go('locks/job', 'program head', 'Its session was renewed', f'process {holder.pid} on')
+                tab.go('locks/job', 'program head', 'Session renewed', f'PID {holder.pid} on')
                 assert '4711' not in tab.text('.said')
-                tab.press('Release by force…')
-                tab.sees('Its session ends with its last lock', within='dialog')
+                tab.press('Force release…')
+                tab.sees('Its session is closed when its last lock is released', within='dialog')
                 tab.type(Keys.ESCAPE)
                 os.kill(holder.pid, signal.SIGSTOP)
-                await_that('seconds pass', lambda: re.search('renewed [5-8] s|Silent', tab.text()))
+                await_that('seconds pass', lambda: re.search('renewed [5-8] s|No keep-alive', tab.text()))
                 before = len(tab.requests())
-                tab.sees('Silent for')
+                tab.sees('No keep-alive for')
                 assert len(tab.requests()) == before
-                tab.sees('Free.', 'lost: the session of its holder lapsed')
+                tab.sees('The lock is free.', 'released: the session expired')
             finally:
                 os.kill(holder.pid, signal.SIGCONT)
 
@@ -118,5 +118,5 @@ def test_a_link_of_another_cluster_is_reported_and_the_clock_changes_its_zone(ru
         tab.enter('.clock button')
         tab.type(Keys.ENTER)
         tab.sees('GMT+9')
-        tab.go('locks/a?cluster=0badc0de', 'Another cluster.', 'Held by one')
-        assert tab.is_dead('Release by force…')
+        tab.go('locks/a?cluster=0badc0de', 'Different cluster.', 'Held by one')
+        assert tab.is_dead('Force release…')

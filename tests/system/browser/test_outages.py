@@ -1,4 +1,4 @@
-"""docs/page.md: members are lost, and one is replaced."""
+"""docs/web-ui.md: members are lost, and one is replaced."""
 import signal
 
 from support.asking import await_that
@@ -13,37 +13,39 @@ def test_a_killed_member_is_replaced_step_by_step(run: Run) -> None:
         cluster.start()
         first, _, lost = cluster.members
         put(first, 'a', b'1')
-        tab.go('', 'All 3 members are well')
+        tab.go('', 'All 3 members are healthy')
         lost.kill()
         cluster.members.remove(lost)
-        tab.sees('n3 is missing. The cluster works; one more loss stops it.', 'n1 does not hear from it')
+        tab.sees('n3 is unreachable. The cluster is available, but cannot tolerate another failure.',
+                 'n1 cannot reach this member')
         tab.examine('missing')
         tab.press('Replace n3')
-        tab.sees('Missing for', f'gaveld --name n4 --join http://127.0.0.1:{first.port} --join-as learner')
-        assert tab.is_dead('Put it in the place…')
+        tab.sees('Unreachable for',
+                 f'gaveld --name n4 --join http://127.0.0.1:{first.port} --join-as learner')
+        assert tab.is_dead('Replace…')
         tab.examine('member')
 
         cluster.add('learner').start()
         tab.sees('Done. A new member has joined: n4.', 'Done. n4 has caught up.')
-        tab.press('Put n4 in the place of n3…')
+        tab.press('Replace n3 with n4…')
         tab.sees('n1, n2, n4', 'gavel member replace 1,2,4 --epoch', within='dialog')
         tab.examine('replace')
         call(first, 'POST', 'members', {'name': 'n9', 'peer_address': '127.0.0.1:9'})
-        tab.sees('The members have changed meanwhile')
-        assert tab.is_dead('Replace n3 by n4') and not tab.writes()
+        tab.sees('The members have changed')
+        assert tab.is_dead('Replace n3 with n4') and not tab.writes()
         call(first, 'DELETE', 'members/5')
-        tab.press('Leave it as it is')
+        tab.press('Cancel')
         tab.misses('n9')
 
-        tab.press('Put n4 in the place of n3…')
+        tab.press('Replace n3 with n4…')
         tab.enter('[name=reason]')
         tab.type('its disk is lost')
-        tab.press('Replace n3 by n4')
-        tab.sees('n4 votes in the place of n3.', 'No member has this name')
+        tab.press('Replace n3 with n4')
+        tab.sees('n4 has replaced n3 as a voter.', 'No member has this name')
         tab.press('Overview')
-        tab.sees('All 3 members are well', 'n3 was removed its disk is lost')
+        tab.sees('All 3 members are healthy', 'n3 was removed its disk is lost')
         tab.press('Members')
-        tab.sees('Who they are')
+        tab.sees('Cluster members')
         tab.examine('members')
 
 
@@ -52,13 +54,13 @@ def test_a_plan_that_counts_a_missing_member_cannot_be_carried_out(run: Run) -> 
         cluster.start()
         cluster.add('learner').start()
         tab.go('members/n2', 'n4 has caught up')
-        tab.go('members', 'Who they are')
+        tab.go('members', 'Cluster members')
         cluster.members[2].kill()
-        tab.sees('n3 is missing')
+        tab.sees('n3 is unreachable')
         tab.go('members/n2', 'n4 has caught up')
-        tab.press('Put n4 in the place of n2…')
-        tab.sees('removed for good', within='dialog')
-        assert '3 of 3' not in tab.text('dialog') or tab.is_dead('Replace n2 by n4')
+        tab.press('Replace n2 with n4…')
+        tab.sees('removed permanently', within='dialog')
+        assert '3 of 3' not in tab.text('dialog') or tab.is_dead('Replace n2 with n4')
 
 
 def test_without_a_majority_nothing_can_be_pressed(run: Run) -> None:
@@ -67,20 +69,20 @@ def test_without_a_majority_nothing_can_be_pressed(run: Run) -> None:
         first, *others = cluster.members
         put(first, 'a', b'kept')
         hold(first, 'l', open_session(first, 'holder'))
-        tab.go('', 'All 3 members are well')
+        tab.go('', 'All 3 members are healthy')
         for member in others:
             member.kill()
-        tab.sees('No leader is in reach.', 'n1 hears nothing from n2 and n3', 'may be old')
-        assert tab.text('#said') == 'No leader is in reach. Nothing can be changed here.'
+        tab.sees('No leader is reachable.', 'n1 cannot reach n2 and n3', 'may be stale')
+        assert tab.text('#said') == 'No leader is reachable. Changes are disabled.'
         assert tab.script('return [...document.querySelectorAll(".advice a")].map((each) => each.href)') == [
             f'http://127.0.0.1:{each.port}/' for each in others]
         tab.examine('no-majority')
-        tab.go('locks/l', 'Held by holder', 'only a leader can tell')
-        assert tab.is_dead('Release by force…')
-        tab.go('config/a', 'kept', 'No leader is in reach')
-        assert tab.is_dead('Change…')
+        tab.go('locks/l', 'Held by holder', 'cannot reach a leader')
+        assert tab.is_dead('Force release…')
+        tab.go('config/a', 'kept', 'No leader is reachable')
+        assert tab.is_dead('Edit…')
         cluster.start()
-        await_that('it can be pressed', lambda: not tab.is_dead('Change…'))
+        await_that('it can be pressed', lambda: not tab.is_dead('Edit…'))
 
 
 def test_behind_a_silent_member_ages_stand_still(run: Run) -> None:
@@ -91,7 +93,7 @@ def test_behind_a_silent_member_ages_stand_still(run: Run) -> None:
         tab.go('locks/l', 'Held by holder', 'renewed')
         for number in (signal.SIGSTOP, signal.SIGKILL):
             first.send(number)
-            tab.sees('does not answer.', 'You see how things were at', within='#band')
+            tab.sees('is not responding.', 'Showing data as of', within='#band')
             view, times = tab.text('main'), set()
 
             def have_seconds_passed() -> bool:
@@ -99,7 +101,7 @@ def test_behind_a_silent_member_ages_stand_still(run: Run) -> None:
                 return len(times) > 2
 
             await_that('the clock goes on', have_seconds_passed)
-            assert tab.text('main') == view and tab.is_dead('Release by force…')
+            assert tab.text('main') == view and tab.is_dead('Force release…')
             tab.examine('silent')
             first.send(signal.SIGCONT)
             cluster.start()
@@ -109,7 +111,12 @@ def test_behind_a_silent_member_ages_stand_still(run: Run) -> None:
 def test_an_alarm_of_another_member_is_told(run: Run) -> None:
     with Cluster(run) as cluster, Tab(cluster.members[0]) as tab:
         cluster.start()
-        tab.go('', 'All 3 members are well')
+        tab.go('', 'All 3 members are healthy')
         cluster.members[2].lose('state')
-        tab.sees('something needs you', 'n3: a file of the data directory was removed')
+        tab.sees('needs attention')
+        tab.sees('n3: a file was removed from the data directory', within='.findings')
+        rows = 'return [...document.querySelectorAll(".findings li:has(.alarm-code)")]'
+        labels = tab.script(rows + '.map((row) => [row.querySelector("a")?.innerText, '
+                                   'row.querySelector(".alarm-code").innerText])')
+        assert ['n3', 'data-file-removed'] in labels, labels
         tab.examine('alarm')

@@ -1,4 +1,4 @@
-"""docs/page.md: with access control."""
+"""docs/web-ui.md: with access control."""
 from selenium.webdriver import Keys
 
 from support.access import ALL_KEYS, AccessCluster
@@ -22,20 +22,21 @@ def test_the_page_shows_what_a_token_may_see_and_do(run: Run) -> None:
             cluster.root.call('PUT', f'config/{key}', 'hello')
         cluster.root.call('PUT', 'locks/app/deploy?ttl=10m')
 
-        tab.go('', 'A token is needed')
+        tab.go('', 'Authentication required')
         tab.examine('token')
         sign_in(tab, 'wrong')
-        tab.sees('does not know that token')
+        tab.sees('The access token is not valid')
         sign_in(tab, cluster.enrol('nobody').token)
-        tab.sees('may read nothing here')
+        tab.sees('has no read permissions')
         sign_in(tab, reader.token)
-        tab.sees('As reader', 'The cluster works.', 'app/motd version 1', 'reader lacks read on members')
+        tab.sees('Identity: reader', 'The cluster is available.', 'app/motd version 1',
+                 'reader has no read permission on members')
         assert 'secret' not in tab.text()
         tab.examine('reader')
-        tab.go('locks/app/deploy', 'Its session was renewed', 'reader lacks break on this lock')
+        tab.go('locks/app/deploy', 'Session renewed', 'reader has no break permission on this lock')
         tab.go('config/secret/key', 'lacks')
-        tab.go('config/app/motd', 'hello', 'reader lacks write on this key')
-        assert 'Change…' not in tab.text()
+        tab.go('config/app/motd', 'hello', 'reader has no write permission on this key')
+        assert 'Edit…' not in tab.text()
 
         cluster.allow('reader', {'config': '', 'allow': ['read']})
         tab.go('config', 'secret/')
@@ -45,34 +46,34 @@ def test_the_page_shows_what_a_token_may_see_and_do(run: Run) -> None:
         tab.driver.refresh()
         tab.sees('hello')
         cluster.allow('reader', {'config': 'app/', 'allow': ['read', 'write']})
-        tab.sees('Change…')
+        tab.sees('Edit…')
         cluster.revoke(reader)
-        tab.sees('does not know that token')
+        tab.sees('The access token is not valid')
         assert 'hello' not in tab.text()
 
         sign_in(tab, writer.token)
-        tab.press('Change…')
+        tab.press('Edit…')
         tab.type_over('"bye"')
-        tab.press('See what changes')
-        tab.press('Put version 2')
-        tab.sees('was put as version 2')
+        tab.press('Review changes')
+        tab.press('Save version 2')
+        tab.sees('was saved as version 2')
         assert not [url for _, url in tab.requests() if writer.token_id in url or reader.token_id in url]
         assert writer.token not in tab.script('return JSON.stringify(localStorage) + document.cookie')
-        tab.press('Forget the token')
-        tab.sees('A token is needed')
+        tab.press('Sign out')
+        tab.sees('Authentication required')
         assert 'bye' not in tab.text()
 
 
 def test_access_control_may_come_while_the_page_is_open(run: Run) -> None:
     with AccessCluster(run) as cluster, Tab(cluster.members[0]) as tab:
         cluster.start()
-        tab.go('', 'All 3 members are well')
+        tab.go('', 'All 3 members are healthy')
         cluster.switch_on()
-        tab.sees('As anonymous', 'may still do everything')
-        tab.press('Give a token')
+        tab.sees('Identity: anonymous', 'anonymous access is unrestricted')
+        tab.press('Sign in')
         sign_in(tab, 'wrong')
-        tab.sees('does not know that token')
-        tab.press('Forget the token')
-        tab.sees('All 3 members are well')
+        tab.sees('The access token is not valid')
+        tab.press('Sign out')
+        tab.sees('All 3 members are healthy')
         cluster.narrow()
-        await_that('it asks', lambda: 'A token is needed' in tab.text())
+        await_that('it asks', lambda: 'Authentication required' in tab.text())

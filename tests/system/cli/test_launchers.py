@@ -72,7 +72,7 @@ def test_a_command_behind_sudo_ends_with_the_lock_or_the_user_is_told(run: Run) 
         command = machine.pid_in('command')
         assert machine.ask('DELETE', '/v1/locks/a?force=true&reason=test').ok
         assert holder.wait(20) == 122 and lives(command)
-        assert holder.stdout and b'it goes on without the lock' in os.read(holder.stdout.fileno(), 4096)
+        assert holder.stdout and b'still running without the lock' in os.read(holder.stdout.fileno(), 4096)
 
 
 def test_of_two_jobs_that_cron_starts_together_one_runs(run: Run) -> None:

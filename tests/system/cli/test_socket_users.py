@@ -71,9 +71,11 @@ def test_prefer_names_the_users_that_require_would_cut_off(run: Run) -> None:
         cluster.secure()
         prepare(cluster, SERVICE)
         cluster.start()
-        for user, words in (0, 'nobody uses one'), (OTHER, 'of the Unix socket'):
-            gavel(cluster, user, 'put a 1')
-            assert cluster.members[0].has_alarm(words)
+        gavel(cluster, 0, 'put a 1')
+        assert cluster.members[0].alarm('plaintext-allowed')
+        gavel(cluster, OTHER, 'put a 1')
+        alarm = cluster.members[0].alarm('plaintext-in-use')
+        assert alarm and 'the Unix socket' in alarm['values']['sources']
 
 
 def test_a_socket_that_another_user_could_have_made_is_passed_over(run: Run) -> None:

@@ -38,9 +38,9 @@ def test_from_consul_everything_is_kept(run: Run) -> None:
         export = output_of([unpacked('usr/bin/consul'), 'kv', 'export', f'-http-addr=127.0.0.1:{real.port}'])
         (cluster.folder / 'keys.json').write_text(export.replace('\n', '\r\n'), encoding='utf-16')
 
-        assert 'need --consul-endpoint' in cluster.gavel('import consul keys.json', 115)
+        assert 'requires --consul-endpoint' in cluster.gavel('import consul keys.json', 115)
         to = 'import consul keys.json --consul-endpoint 127.0.0.1:'
-        assert 'no Gavel server' in cluster.gavel(f'{to}{real.port}', 119)
+        assert 'not a Gavel server' in cluster.gavel(f'{to}{real.port}', 119)
         assert 'is not the --consul-listen' in cluster.gavel(f'{to}{cluster.members[0].port}', 125)
         command = f'{to}{cluster.agent().port}'
         assert 'would copy 3205 keys' in cluster.gavel(f'{command} --dry-run')
@@ -50,8 +50,8 @@ def test_from_consul_everything_is_kept(run: Run) -> None:
         assert keys_of(cluster.agent()) == keys_of(real)
 
         cluster.gavel('put large changed')
-        assert 'large: the cluster has another value' in cluster.gavel(command, 120)
-        assert 'copied 1 key; there already: 3204' in cluster.gavel(f'{command} --overwrite')
+        assert 'large: the existing key has a different value' in cluster.gavel(command, 120)
+        assert 'copied 1 key; unchanged: 3204' in cluster.gavel(f'{command} --overwrite')
         assert keys_of(cluster.agent()) == keys_of(real)
 
 
@@ -73,8 +73,8 @@ def test_from_etcd_keys_of_leases_stay_behind(run: Run) -> None:
         copied = {'a': b'{"n": 1}', 'b': 'ü'.encode(), 'empty': b''}
         assert keys_of(cluster.agent()) == {f'{tree}/{name}': (value, 0) for name, value in copied.items()
                                             for tree in ('app', 'copy')}
-        assert 'cut it short' in cluster.gavel('import etcd -', 125,
-                                               etcdctl('get', '--prefix', '', '-w', 'json', '--limit=1'))
+        truncated = etcdctl('get', '--prefix', '', '-w', 'json', '--limit=1')
+        assert 'truncated by --limit' in cluster.gavel('import etcd -', 125, truncated)
         names = etcdctl('get', '--prefix', 'app/', '-w', 'json', '--keys-only')
         assert '--keys-only' in cluster.gavel('import etcd - --to names', typed=names)
         only_empty_is_new = etcdctl('get', '--prefix', '/app/', '-w', 'json')
@@ -87,7 +87,7 @@ def test_from_zookeeper_znodes_become_keys(run: Run) -> None:
     with ConsulCluster(run) as cluster, zookeeper(cluster.folder) as port:
         # The session outlives its program by a minute, and its ephemeral znode with it.
         output_of(['/usr/bin/python3', '-c', ZNODES, f'127.0.0.1:{port}'])
-        assert '/closed: it may not be read' in cluster.gavel(f'import zookeeper 127.0.0.1:{port}', 115)
+        assert '/closed: permission denied' in cluster.gavel(f'import zookeeper 127.0.0.1:{port}', 115)
         assert 'ephemeral: 1' in cluster.gavel(f'import zookeeper 127.0.0.1:{port} --skip-unfit')
         assert 'copied 1 key' in cluster.gavel(f'import zookeeper 127.0.0.1:{port} --from /app/db/ --to db/')
         assert {key: value for key, (value, _) in keys_of(cluster.agent()).items()} == {
@@ -109,18 +109,19 @@ def test_names_flags_and_types_come_out_as_meant(run: Run) -> None:
         export = export_of(app=('1', 0), app_a=('2', 0), apple=('3', 0))
         cluster.anonymous.call('PUT', 'schemas/new/', {'type': 'integer'})
         assert agent.call('PUT', 'kv/new/a?flags=7', b'2')
-        assert 'no key at or below ap' in cluster.gavel(f'{command} --from ap', 121, export)
-        assert 'other flags' in cluster.gavel(f'{command} --from app --to new/', 120, export)
+        assert 'no key at or under ap' in cluster.gavel(f'{command} --from ap', 121, export)
+        assert 'different flags' in cluster.gavel(f'{command} --from app --to new/', 120, export)
         cluster.gavel('import consul - --from app --to new --overwrite', 115, export)
         cluster.gavel(f'{command} --from app --to new/ --overwrite', typed=export)
         cluster.gavel('import consul - --from apple --to new/b', typed=export)
         assert keys_of(agent) == {'new': (b'1', 0), 'new/a': (b'2', 0), 'new/b': (b'3', 0)}
 
         held = json.dumps([{'Key': 'held', 'Value': 'eA==', 'Session': 'any'}])
-        assert 'held: it belongs to a session' in cluster.gavel(command, typed=held)
+        assert 'held: belongs to a session' in cluster.gavel(command, typed=held)
         assert 'copied 1 key' in cluster.gavel(f'{command} --with-ephemeral', typed=held)
         assert agent.call('PUT', f'kv/held?acquire={agent.open_session()}', b'x')
-        assert 'holds it' in cluster.gavel(f'{command} --with-ephemeral --overwrite', 115, held)
+        said = cluster.gavel(f'{command} --with-ephemeral --overwrite', 115, held)
+        assert 'locked by a Consul session' in said
 
         assert agent.call('PUT', 'kv/large?flags=1')
         said = cluster.gavel(f'{command} --overwrite --skip-unfit', typed=export_of(large=('x' * 600_000, 0)))
@@ -131,8 +132,8 @@ def test_nothing_is_replaced_unseen_or_elsewhere(run: Run) -> None:
     with ConsulCluster(run) as cluster, ConsulCluster(run) as other:
         command = 'import consul - --consul-endpoint 127.0.0.1:'
         for ours, theirs in (cluster, other), (other, cluster):
-            assert 'another cluster' in ours.gavel(f'{command}{theirs.agent().port}', 125,
-                                                   export_of(a=('', 1)))
+            assert 'different cluster' in ours.gavel(f'{command}{theirs.agent().port}', 125,
+                                                     export_of(a=('', 1)))
 
         command += str(cluster.agent().port)
         cluster.close()
@@ -153,7 +154,8 @@ def test_nothing_is_replaced_unseen_or_elsewhere(run: Run) -> None:
         cluster.root.call('PUT', 'quotas/full/', {'keys': 70})
         too_many = export_of(**{f'full_{number}': ('', 0) for number in range(100)})
         assert 'copied 64 of 100' in cluster.gavel(command, 118, too_many, GAVEL_TOKEN_FILE='token')
-        assert 'takes a token' in cluster.gavel(f'sudo {command}', 117, export_of(a=('', 1)))
+        said = cluster.gavel(f'sudo {command}', 117, export_of(a=('', 1)))
+        assert 'requires an access token' in said
 
         (cluster.folder / 'token').write_text(cluster.enrol('bob', ALL_KEYS, rate=2).token)
         cluster.gavel(command, typed=export_of(a=('', 1)), GAVEL_TOKEN_FILE='token')

@@ -7,7 +7,6 @@ import re
 import shutil
 import signal
 import subprocess
-import textwrap
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -29,8 +28,8 @@ USER: dict[str, Any] = {} if os.geteuid() else {'user': 'postgres', 'group': 'po
 @contextlib.contextmanager
 def haproxy(cluster: ConsulCluster) -> Iterator[int]:
     port, = free_ports(1)
-    block = re.findall(r'^    listen consul\n(?:     .*\n)+', (ROOT / 'docs/consul.md').read_text(), re.M)[0]
-    settings = textwrap.dedent(block).replace('127.0.0.1:8500', f'127.0.0.1:{port}')
+    block = re.findall(r'^listen consul\n(?: .*\n)+', (ROOT / 'docs/consul.md').read_text(), re.M)[0]
+    settings = block.replace('127.0.0.1:8500', f'127.0.0.1:{port}')
     for number, member in enumerate(cluster.members):
         settings = settings.replace(f'10.0.0.{number + 1}:8500 port 7400',
                                     f'127.0.0.1:{cluster.agent(number).port} port {member.port}')

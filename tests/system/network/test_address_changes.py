@@ -63,7 +63,7 @@ def test_a_dead_process_is_noticed_though_its_old_address_is_silent(run: Run) ->
         for count in range(1, 4):
             fleet.start()
             third.kill()
-            await_that('it is known dead', lambda: first.log().count('member is gone') >= count, 10)
+            await_that('it is known dead', lambda: first.log().count('event=peer-down') >= count, 10)
 
 
 def test_another_directory_moves_nobody(run: Run) -> None:
@@ -74,7 +74,7 @@ def test_another_directory_moves_nobody(run: Run) -> None:
         third.kill()
         shutil.rmtree(third.directory)
         third.start()
-        third.await_log('is not the one that this cluster knows it by')
+        third.await_log('is not the one registered with this cluster')
         third.stop()
         fleet.move([third])
         third.set_option('peer-advertise', third.peer_address)
@@ -106,7 +106,7 @@ def test_recovery_knocks_where_members_have_moved_to(run: Run) -> None:
         first.stop()
         second.stop()
         code, said = fleet.recover_alone(first, third.status()['cluster_id'])
-        assert code == 1 and f'somebody answers at {third.peer_address}' in said, said
+        assert code == 1 and f'a process responds at {third.peer_address}' in said, said
 
 
 def test_an_address_that_comes_late_is_served(run: Run) -> None:
@@ -117,6 +117,6 @@ def test_an_address_that_comes_late_is_served(run: Run) -> None:
         member.set_option('peer-listen', f'{address}:7500')
         member.host.drop_address()
         member.start()
-        member.await_log('does not have the address yet')
+        member.await_log('event=address-not-assigned')
         member.host.take(address)
         await_that('it is ready', lambda: member.ask('GET', '/readyz').ok)

@@ -111,7 +111,7 @@ def test_a_lookup_holds_up_no_signal(run: Run) -> None:
             member = fleet.add()
             member.set_option(option, value)
             member.start()
-            member.await_log('the name server does not answer')
+            member.await_log('the DNS server does not respond')
             member.send(signal.SIGTERM)
             assert member.wait(SOONER_THAN_A_LOOKUP_S) == code
 
@@ -126,7 +126,7 @@ def test_recovery_takes_no_failed_lookup_for_a_dead_member(run: Run) -> None:
         for fleet.name_server.is_silent in False, True:
             began = time.monotonic()
             code, said = fleet.recover_alone(first, cluster)
-            assert code == 1 and 'nobody could be asked at n1.test:7500' in said, said
+            assert code == 1 and 'cannot check n1.test:7500' in said, said
             assert time.monotonic() - began < 20, 'three lookups, one after the other, take 30 s'
         assert fleet.recover_alone(first, cluster, '--force')[0] == 0
 
@@ -143,7 +143,7 @@ def test_a_listener_binds_all_addresses_of_its_name_and_answers_to_it(run: Run) 
                 gavel = [*member.host.enter, str(run.programs / 'gavel'), f'--endpoint={host}']
                 subprocess.run([*gavel, 'put', 'a', 'b'], check=True, stdout=subprocess.DEVNULL)
             member.stop()
-        assert member.log().count('only this machine reaches it') == 1
+        assert member.log().count('event=address-is-loopback') == 1
 
 
 def test_the_listener_for_members_binds_all_addresses_of_its_name(run: Run) -> None:
@@ -162,7 +162,7 @@ def test_a_listener_waits_until_its_name_leads_to_it(run: Run) -> None:
         member.start()
         member.await_log('waiting to listen on late.test:7400')
         fleet.name_server.names['late.test'] = [fresh_address()]
-        member.await_log('no address of this machine')
+        member.await_log('does not resolve to an address of this host')
         fleet.name_server.names['late.test'].append(member.host.address)
         member.write()
 
@@ -178,7 +178,7 @@ def test_names_compare_without_case(run: Run) -> None:
         fleet.stop_one_by_one()
         fleet.tell_all('initial-cluster')
         fleet.start()
-        assert not any('this member has moved' in each.log() for each in fleet.members)
+        assert not any('event=own-address-changed' in each.log() for each in fleet.members)
         assert 'members-refused' in fleet.gavel('member', 'add', 'n4', '--peer-address', 'N1.TEST:7500')[1]
 
 
@@ -188,5 +188,5 @@ def test_founders_show_the_lists_in_which_they_differ(run: Run) -> None:
         second.set_option('initial-cluster', 'n1=n1.test:7501,n2=n2.test:7500')
         first.start()
         second.start()
-        first.await_log("this member's directory was made with")
+        first.await_log("this member's data directory was created with")
         assert all(each.option('initial-cluster') in first.log() for each in fleet.members)

@@ -45,12 +45,18 @@ tests:
   - name: an alarm stays
     interval: 1m
     input_series:
-      - {series: 'gavel_alarms{job="gavel",instance="n1"}', values: '1x9'}
+      - {series: 'gavel_alarm{job="gavel",instance="n1",code="disk-space-low",severity="warning"}', values: '1x9'}
+      - {series: 'gavel_alarm{job="gavel",instance="n2",code="disk-full",severity="critical"}', values: '1x9'}
     promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+      - expr: count by (alertname, code) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="GavelCriticalAlarm",code="disk-full"}', value: 1}
+      - expr: count by (alertname, code) (ALERTS{alertstate="firing"})
         eval_time: 7m
         exp_samples:
-          - {labels: '{alertname="GavelAlarm"}', value: 1}
+          - {labels: '{alertname="GavelAlarm",code="disk-space-low"}', value: 1}
+          - {labels: '{alertname="GavelCriticalAlarm",code="disk-full"}', value: 1}
   - name: elections go on
     interval: 1m
     input_series:

@@ -5,7 +5,6 @@ import json
 import re
 import signal
 import subprocess
-import textwrap
 import threading
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -40,8 +39,9 @@ HAPROXY_DEFAULTS = '''defaults
 
 
 def settings_of_the_page(program: str) -> str:
-    section = (DOCS / 'proxies.md').read_text().split(f'## {program}\n')[1].split('\n## ')[0]
-    return textwrap.dedent(''.join(re.findall(r'^    .*\n', section, re.M)))
+    page = (DOCS / 'proxies.md').read_text()
+    [block] = re.findall(rf'^## {program}\n.*?^```\w+\n(.*?)^```$', page, re.M | re.S | re.I)
+    return str(block)
 
 
 def connect(port: int) -> http.client.HTTPConnection:

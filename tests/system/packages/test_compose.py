@@ -1,4 +1,4 @@
-"""docs/containers.md, "Compose". podman runs the services as docker-compose has read them."""
+"""docs/containers.md, "Docker Compose". podman runs the services as docker-compose has read them."""
 import importlib
 import subprocess
 

@@ -1,4 +1,4 @@
-"""docs/containers.md, "The image"."""
+"""docs/containers.md, "Build the image"."""
 import io
 import json
 import os

@@ -29,7 +29,7 @@ def documents() -> list[Any]:
 def make_secret(run: Run, folder: Path) -> dict[str, Path]:
     """Types the block of the page. Its kubectl only gathers the files."""
     page = (ROOT / 'docs/containers.md').read_text()
-    [block] = re.findall(r'^    gavel cert ca\n(?:    .*\n)+', page, re.M)
+    [block] = re.findall(r'^```sh\n(gavel cert ca\n.*?)^```$', page, re.M | re.S)
     kubectl = '''kubectl() {
         [ "$1" = create ] || return 0
         mkdir "$4"

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# operating.md: A cluster, Moving members. membership.md: Add a member, Remove a member.
+# deploy.md: Bootstrap by hand. membership.md: Add a member, Remove a member, Move members to new addresses.
 
 # usage: start N COMMAND
 start() { on "$1" "$2 2>gaveld.log &"; }
@@ -9,7 +9,7 @@ stop() {
 }
 
 boot 1 2 3 4
-for number in 1 2 3; do start $number "$(from_page operating.md 'gaveld --name n1' | as_for $number)"; done
+for number in 1 2 3; do start $number "$(from_page deploy.md 'gaveld --name n1' | as_for $number)"; done
 await_ready 1 2 3
 on 2 'gavel put app/motd hello' >/dev/null
 
@@ -23,7 +23,7 @@ for number in 1 2 3; do
     stop $number
     give_address $number 10.8.0.$number
 done
-for number in 1 2 3; do start $number "$(from_page operating.md 'gaveld --data-dir' | as_for $number)"; done
+for number in 1 2 3; do start $number "$(from_page membership.md 'gaveld --data-dir' | as_for $number)"; done
 await_ready 1 2 3
 expect hello "$(on 3 'gavel get app/motd')"
 expect 3 "$(on 1 'gavel member ls' | grep -c ' 10.8.0.[123]:7500 ')"
@@ -31,7 +31,7 @@ expect 3 "$(on 1 'gavel member ls' | grep -c ' 10.8.0.[123]:7500 ')"
 # Later starts need the addresses no more.
 for number in 1 2 3; do stop $number; done
 for number in 1 2 3; do
-    start $number "$(from_page operating.md 'gaveld --data-dir' | as_for $number | head -n 1 | tr -d \\\\)"
+    start $number "$(from_page membership.md 'gaveld --data-dir' | as_for $number | head -n 1 | tr -d \\\\)"
 done
 await_ready 1 2 3
 on 2 'gavel put app/motd again' >/dev/null

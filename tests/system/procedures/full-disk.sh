@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# operating.md: The disk (enlarge the volume; delete keys).
+# troubleshooting.md: Disk full (enlarge the volume; delete keys).
 
 # usage: put_large KEY       Prints the status.
 put_large() {
@@ -23,7 +23,7 @@ done
 start_services
 
 grow_until_refused first
-eventually on 1 'gavel status -o json | grep "the volume"' >/dev/null
+eventually on 1 'gavel status -o json | grep -E "disk-(space|full)"' >/dev/null
 for number in 1 2 3; do on $number 'mount -o remount,size=260m /var/lib/gavel'; done
 eventually is_taken enlarged
 

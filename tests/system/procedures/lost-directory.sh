@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# operating.md: A member that lost its directory. membership.md: A directory that was set back.
+# membership.md: Replace a failed member, Never restore a data directory from a copy.
 boot 1 2 3
 start_services
 
@@ -7,7 +7,7 @@ on 3 'systemctl stop gaveld; cp -a /var/lib/gavel copy; systemctl start gaveld'
 await_ready 3
 on 3 'gavel put app/motd later; systemctl stop gaveld
     rm -r /var/lib/gavel; mv copy /var/lib/gavel; systemctl start gaveld || true' >/dev/null
-eventually on 3 'journalctl -u gaveld | grep "the data directory was set back in time"' >/dev/null
+eventually on 3 'journalctl -u gaveld GAVEL_EVENT=data-directory-stale -o cat | grep .' >/dev/null
 on 3 'systemctl stop gaveld; rm -r /var/lib/gavel'
 on 1 "$(from_page membership.md 'gavel member rm 3' | head -n 1)" >/dev/null
 join_service 3

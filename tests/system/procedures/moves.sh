@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# operating.md: Moving members (those that are known by host name; one member at a time).
+# membership.md: Move members to new addresses (those that are known by host name; one member at a time).
 
 boot 1 2 3 4
 start_services

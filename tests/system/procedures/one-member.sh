@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# install.md: From source. operating.md: One member.
+# install.md: Build from source. deploy.md: Bootstrap by hand (without options).
 boot 1
 on 1 'man -w gaveld gavel >/dev/null; gaveld 2>gaveld.log &'
 eventually on 1 'env -u GAVEL_ENDPOINTS gavel put app/motd hello' >/dev/null

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# install.md: Three members (the file comes later), A member that holds data, Removal and purge.
+# deploy.md: the file comes after the package; Grow a single member into a cluster. install.md: purge.
 boot 1 2 3
 install_on first 1 2 3
 await_ready_at 1 2 3
@@ -15,10 +15,10 @@ at 1 'gavel put app/motd hello' >/dev/null
 # Hosts that purge together must not each count on the others.
 for number in 1 2 3; do apt_at $number purge gavel >/run/purged$number & done
 for _ in 1 2 3; do wait -n; done
-expect 3 "$(cat /run/purged? | grep -c 'still counts as a voter there until: gavel member rm')"
+expect 3 "$(cat /run/purged? | grep -c 'remains a voter until you run: gavel member rm')"
 kept=$(for number in 1 2 3; do at $number 'ls -d /var/lib/gavel/log 2>/dev/null || true'; done | wc -l)
 ((kept >= 2)) || fail "only $kept hosts have kept the data"
-expect "$kept" "$(cat /run/purged? | grep -c 'the data stays in /var/lib/gavel')"
+expect "$kept" "$(cat /run/purged? | grep -c 'keeping the data in /var/lib/gavel')"
 
 for number in 1 2 3; do at $number 'rm -rf /var/lib/gavel'; done
 install_on first 1 2 3
@@ -29,9 +29,9 @@ at 1 '! systemctl restart gaveld 2>/dev/null'
 expect 'failed 78' "$(property 1 ActiveState) $(property 1 ExecMainStatus)"
 eventually on 1 'journalctl -u gaveld | grep -q "To keep its data"'
 
-from_page install.md '# on the host that has the data' | at 1 'cat >/etc/gavel/gaveld.toml; systemctl restart gaveld'
+from_page deploy.md '# on the host that has the data' | at 1 'cat >/etc/gavel/gaveld.toml; systemctl restart gaveld'
 for number in 2 3; do
-    from_page install.md '# on each other host' | sed "s/gavel2/gavel$number/g" |
+    from_page deploy.md '# on each other host' | sed "s/gavel2/gavel$number/g" |
         at $number 'cat >/etc/gavel/gaveld.toml; systemctl restart gaveld'
 done
 await_three_voters 1
@@ -47,10 +47,10 @@ expect 0 "$(apt_at 3 purge gavel | grep -c '^gavel: ' || true)"
 at 3 'test ! -e /var/lib/gavel'
 
 # The others hold what a voter holds only if they are a majority without it.
-from_page install.md '# on each other host' | sed s/gavel2/gavel3/g | at 3 'mkdir /etc/gavel; cat >/etc/gavel/gaveld.toml'
+from_page deploy.md '# on each other host' | sed s/gavel2/gavel3/g | at 3 'mkdir /etc/gavel; cat >/etc/gavel/gaveld.toml'
 install_on first 3
 await_three_voters 1
 eventually at 2 'gavel member can-stop' >/dev/null
 apt_at 2 purge gavel >/dev/null
 at 2 'test ! -e /var/lib/gavel'
-expect 1 "$(apt_at 3 purge gavel | grep -c 'the data stays')"
+expect 1 "$(apt_at 3 purge gavel | grep -c 'keeping the data')"

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# install.md: One member, Files, What apt does.
+# install.md: Install the Debian package; Installed files; Upgrade, remove or purge the package.
 make_version second 1
 make_version third 2
 # shellcheck disable=SC2016  # The stand-in expands it.
@@ -69,7 +69,7 @@ expect '' "$(at 1 'pgrep gaveld || true')"
 install_on first 1
 await_ready_at 1
 expect 'hello 1' "$(at 1 'gavel get app/motd') $(at 1 'grep -c ^log-level /etc/gavel/gaveld.toml')"
-expect 1 "$(apt_at 1 purge gavel | grep -c 'the data stays in /var/lib/gavel')"
+expect 1 "$(apt_at 1 purge gavel | grep -c 'keeping the data in /var/lib/gavel')"
 at 1 'test ! -e /etc/gavel'
 
 # A volume from another machine is a mount point with other owners.
@@ -101,7 +101,7 @@ install_on first 2
 await_ready_at 2
 at 2 'systemctl stop gaveld'
 install_on hanging 2
-expect 1 "$(apt_at 2 purge gavel | grep -c 'the data stays in /var/lib/gavel')"
+expect 1 "$(apt_at 2 purge gavel | grep -c 'keeping the data in /var/lib/gavel')"
 
 # A newcomer that waits for its cluster holds up no apt either.
 at 1 'rm -r /var/lib/gavel; mkdir /etc/gavel; echo "join = \"http://10.0.0.9:7400\"" >/etc/gavel/gaveld.toml'

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# install.md: Restart in turn, The way back. Each way in which a turn waits or ends.
+# upgrade.md: Rolling restart, Roll back. Each way in which a turn waits or ends.
 make_version second 1
 make_version picky 2 'echo "gaveld: no such option any more" >&2; exit 2'
 make_version broken 3 '[ "$*" = --check-config ]'
@@ -14,20 +14,20 @@ turn_says() { on "$1" "journalctl -o cat _SYSTEMD_INVOCATION_ID=$(property "$1" 
 # Without a majority nobody restarts by itself.
 for number in 2 3; do at $number 'systemctl stop gaveld'; done
 install_on second 1
-eventually turn_says 1 'reaches no majority'
+eventually turn_says 1 'cannot reach a quorum'
 
 # With one voter away it has the lock, and waits. So does the next one.
 at 2 'systemctl start gaveld'
-eventually doctor_says 2 'gavel1: its restart waits, because gavel3 is not heard from'
+eventually doctor_says 2 'gavel1: its restart is waiting because gavel3 is unreachable'
 install_on second 2
-eventually doctor_says 1 'gavel2: its restart waits for gavel1'
+eventually doctor_says 1 'gavel2: its restart is waiting for gavel1'
 
 # The holder's host dies. The end of its session stands for the lapse after half an hour.
 at 1 'systemctl kill --signal=KILL gaveld-restart; systemctl stop gaveld'
 at 3 'systemctl start gaveld'
 await_ready_at 2 3
 at 2 "gavel session end $(at 2 'gavel session ls' | awk '/restart of gavel1/ { print $1 }')" >/dev/null
-eventually doctor_says 3 'gavel2: its restart waits, because gavel1 is not heard from'
+eventually doctor_says 3 'gavel2: its restart is waiting because gavel1 is unreachable'
 expect first "$(version_on 2)"
 at 1 'systemctl start gaveld'
 eventually runs_version 2 second
@@ -40,14 +40,14 @@ member=$(property 1 MainPID)
 install_on picky 1
 eventually has 1 ActiveState failed gaveld-restart
 expect "$member" "$(property 1 MainPID)"
-doctor_says 2 'gavel1: it has not restarted: its check failed'
+doctor_says 2 'gavel1: the member was not restarted: the --check command failed'
 at 1 'systemctl restart gaveld'
 eventually runs_version 1 second
 
 # The new program never gets ready. The first host tries it, and the others keep theirs.
 for number in 1 2 3; do
     at $number 'mkdir /etc/systemd/system/gaveld-restart.service.d'
-    from_page install.md '[Service]' | sed 's/20m/8s/' |
+    from_page upgrade.md '[Service]' | sed 's/20m/8s/' |
         at $number 'cat >/etc/systemd/system/gaveld-restart.service.d/override.conf'
 done
 install_on broken 1 2 3
@@ -60,7 +60,7 @@ expect 2 ${#whole[@]}
 for number in "${whole[@]}"; do
     expect 'second second' "$(version_on "$number") $(version_in "$number" /usr/lib/gavel/current)"
 done
-doctor_says "${whole[0]}" "warning: gavel$first was not ready within 8s of its restart: the others keep"
+doctor_says "${whole[0]}" "warning: gavel$first was not ready within 8s of its restart; the other members keep"
 
 # Another bad program on that host costs no way back.
 at "$first" 'systemctl stop gaveld'
@@ -69,8 +69,8 @@ at "$first" 'systemctl start --no-block gaveld'
 
 # A host that is upgraded now waits, and gives up when the first one goes back.
 install_on worse "${whole[1]}"
-eventually turn_says "${whole[1]}" "it is the turn of gavel$first"
-at "$first" "$(from_page install.md 'sudo gaveld-restart --previous' | sed 's/sudo //')" 2>/dev/null
+eventually turn_says "${whole[1]}" "the restart lock is held by gavel$first"
+at "$first" "$(from_page upgrade.md 'sudo gaveld-restart --previous' | sed 's/sudo //')" 2>/dev/null
 runs_version "$first" second
 eventually has "${whole[1]}" ActiveState failed gaveld-restart
 runs_version "${whole[1]}" second
@@ -82,7 +82,7 @@ on "$first" 'rm -r /etc/systemd/system/gaveld-restart.service.d'
 install_on broken "$first"
 eventually turn_says "$first" restarting
 install_on broken "${whole[0]}"
-eventually turn_says "${whole[0]}" "it is the turn of gavel$first"
+eventually turn_says "${whole[0]}" "the restart lock is held by gavel$first"
 install_on second "$first"
 eventually has "${whole[0]}" ActiveState failed gaveld-restart
 expect 'second second' "$(version_on "${whole[0]}") $(version_in "${whole[0]}" /usr/lib/gavel/current)"
@@ -111,7 +111,7 @@ holder=$!
 eventually at 1 'test -e held'
 at 2 '! gaveld-restart 2>by-hand.log' &
 by_hand=$!
-eventually doctor_says 1 'gavel2: its restart waits'
+eventually doctor_says 1 'gavel2: its restart is waiting'
 install_on second 2
 wait $by_hand
 expect second "$(version_in 2 /usr/lib/gavel/current)"

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# install.md: Restart in turn. All hosts are upgraded in the same second, while clients write.
+# upgrade.md: Upgrade with the Debian package. All hosts are upgraded in the same second, while clients write.
 make_version second 1
 boot 1 2 3 4
 install_on client 4

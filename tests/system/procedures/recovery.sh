@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# recovery.md under systemd: Step by step, When nothing is left but a backup.
+# Under systemd. recovery.md: Recover from quorum loss. backup.md: Restore a cluster from a backup.
 
 stop_everything() {
     for number in 1 2 3; do on $number "$(from_page recovery.md 'systemctl disable') --quiet"; done

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# security.md: A first secure cluster, Under systemd.
+# security.md: Enable TLS on a new cluster, Configure TLS under systemd.
 
 # usage: as_admin N SCRIPT
 as_admin() { on "$1" "$(from_page security.md 'export GAVEL_ENDPOINTS' | head -n 1); $2"; }
@@ -16,7 +16,7 @@ done
 
 on 3 "mkdir -p /etc/gavel; $(from_page security.md 'sudo install' | sed 's|sudo ||; s|/n1\.|/n3.|')"
 from_page security.md 'tls-cert = ' | on 3 'cat >/etc/gavel/gaveld.toml'
-from_page operating.md GAVELD_NAME= | as_for 3 | grep -v INSECURE | on 3 'cat >/etc/default/gaveld
+from_page deploy.md GAVELD_NAME= | as_for 3 | grep -v INSECURE | on 3 'cat >/etc/default/gaveld
     echo GAVELD_ADVERTISE=https://gavel3.example:7400 >>/etc/default/gaveld'
 on 3 'systemctl daemon-reload; systemctl start gaveld'
 
@@ -37,21 +37,22 @@ expect 1 "$(on 3 'setpriv --reuid=1 env -u GAVEL_ENDPOINTS gavel get app/motd 2>
 from_page cli.md 'default = ' | on 2 'mkdir -p .config/gavel; cat >.config/gavel/config.toml'
 expect hello "$(on 2 'gavel --cluster prod get app/motd')"
 
-# access.md: Switch it on, Policies.
+# access.md: Enable access control on a running cluster, Policies and permissions.
 as_root() { on 3 "unset GAVEL_ENDPOINTS; $1"; }
 as_root "$(from_page access.md 'gavel access enable')" >/dev/null
 as_root "$(from_page access.md GAVEL_TOKEN_FILE=)" >/dev/null
 as_root "$(from_page access.md 'gavel access status')" >/dev/null
 from_page access.md '{"rules"' | as_root 'gavel policy set deployers --file -' >/dev/null
-expect 1 "$(as_root 'gavel put other 1 --token-file ci.token 2>&1 || true' | grep -c 'ci lacks write')"
+expect 1 "$(as_root 'gavel put other 1 --token-file ci.token 2>&1 || true' |
+    grep -c 'ci lacks the permission write')"
 expect admin "$(as_admin 2 'gavel access status -o value')"
 as_admin 2 'gavel doctor' >/dev/null
 
-# install.md: Restart in turn needs no certificate and no token.
+# upgrade.md: A rolling restart needs no certificate and no token.
 as_root 'gavel identity set anonymous --no-policies; gaveld-restart' >/dev/null 2>&1
 expect 2 "$(as_root 'gavel status -o json | jq ".[0].boot"')"
 
-# access.md: A cluster that begins closed.
+# access.md: Enable access control on a new cluster.
 on 2 "$(from_page access.md '(umask 077')
     gaveld --data-dir closed --listen 127.0.0.1:7410 --peer-listen 127.0.0.1:7510 --require-access \
         --first-token-file admin.token 2>closed.log &"
@@ -64,4 +65,4 @@ from_page access.md '[Service]' | on 4 'cat >/etc/systemd/system/gaveld.service.
 on 4 'systemctl daemon-reload; systemctl start gaveld'
 eventually on 4 'gavel --endpoint 127.0.0.1 --token-file admin.token policy ls' >/dev/null
 on 4 'systemctl reload gaveld'
-expect 1 "$(on 4 'gavel --endpoint 127.0.0.1 put a 1 2>&1 || true' | grep -c 'no token')"
+expect 1 "$(on 4 'gavel --endpoint 127.0.0.1 put a 1 2>&1 || true' | grep -c 'no access token')"

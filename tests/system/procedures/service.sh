@@ -1,12 +1,12 @@
 # shellcheck shell=bash
-# operating.md: Under systemd, Logs. recovery.md: the slots to skip, under systemd.
+# deploy.md: Run under systemd. monitoring.md: Logs. recovery.md: the slots to skip, under systemd.
 
 boot 1 2 3
 start_services
 first=$(leader 1)
 other=$((first % 3 + 1))
 
-command=$(from_page operating.md '$ journalctl' | sed -n 's/^\$ //p')
+command=$(from_page monitoring.md journalctl)
 eventually on "$first" "$command | grep -q '^role role=leader leader=$first ballot='"
 
 # jemalloc reads it; where the sandbox hides it, jemalloc maps freed memory anew.

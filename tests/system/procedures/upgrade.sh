@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# operating.md: Upgrade. It begins with the released program, unless that cannot be had.
+# upgrade.md: Upgrade by hand. It begins with the released program, unless that cannot be had.
 released=$("$(dirname "${BASH_SOURCE[0]}")/../../e2e/upgrades/prepare" --print 1)
 
 boot 1 2 3

@@ -1,5 +1,6 @@
 """Small file systems fill up and are freed. No member ends."""
 import os
+import re
 import subprocess
 import time
 
@@ -8,17 +9,22 @@ import pytest
 from e2e.storage.helpers import delete_what_has_grown, is_quiet
 from support.asking import await_that
 from support.cluster import Cluster
-from support.member import FOR_LARGE_VALUES, MIB, SLOW
+from support.member import FOR_LARGE_VALUES, MIB, SLOW, Member
 from support.namespaces import MOUNTS
 from support.run import Run
 
 pytestmark = pytest.mark.namespace(MOUNTS)
 
 
+def has_volume_alarm(member: Member) -> bool:
+    codes = {alarm['code'] for alarm in member.status()['active_alarms']}
+    return bool(codes & {'disk-space-low', 'disk-space-insufficient', 'disk-full-for-state', 'disk-full'})
+
+
 def grow_until_refused(cluster: Cluster) -> None:
     warned = False
     for number in range(2000):
-        warned = warned or any(member.has_alarm('the volume') for member in cluster.members)
+        warned = warned or any(has_volume_alarm(member) for member in cluster.members)
         answer = cluster.put(f'grown/{number}', MIB // 2)
         if answer.status == 507:
             assert answer.json()['code'] == 'storage-full'
@@ -38,7 +44,7 @@ def test_the_log_keeps_to_the_volume(run: Run) -> None:
         cluster.expect_whole()
         for member in cluster.members:
             assert member.file_bytes('log') <= 50 * MIB
-            assert 'waits for room' not in member.log()
+            assert 'code=disk-full ' not in member.log()
 
 
 @pytest.mark.campaign
@@ -73,24 +79,24 @@ def test_one_full_volume_stops_only_its_member_until_there_is_room(run: Run) -> 
         cluster.start()
         full = cluster.leader()
         other = next(member for member in cluster.members if member is not full)
-        assert not full.has_alarm('the volume')
+        assert not has_volume_alarm(full)
         connection = full.connect(5)
         connection.request('GET', '/v1/watch?key=w')
         watcher = connection.getresponse()
         full.fill_volume()
-        await_that('it raises an alarm', lambda: full.has_alarm('is filling up'))
+        await_that('it raises an alarm', lambda: full.alarm('disk-space-low'))
         assert full.metric('gavel_volume_free_bytes') < 64 * MIB
 
         for number in range(75):
             cluster.write(f'k{number}', MIB, other)
 
-        await_that('it waits', lambda: full.has_alarm('waits for room'))
+        await_that('it waits', lambda: full.alarm('disk-full'))
         assert full.ask('GET', '/readyz').status == 503
         assert cluster.put('refused', through=full).status == 503
         cluster.write('missed', through=other)
         await_that('it sends watchers on', lambda: full.ask('GET', '/v1/watch?key=w&wait=5s').status == 503)
         assert watcher.read().startswith(b'event: bookmark'), 'the stream has ended'
-        await_that('the others know', lambda: other.has_alarm('cannot write to its disk'))
+        await_that('the others know', lambda: other.alarm('member-disk-unwritable'))
         await_that('it counts no more', lambda: other.ask('GET', '/v1/health').json()['alive'] == 2)
         assert full.ask('GET', '/v1/health').json()['alive'] == 2
         assert other.ask('DELETE', f'/v1/members/{other.status()["member_id"]}').status == 409
@@ -101,7 +107,7 @@ def test_one_full_volume_stops_only_its_member_until_there_is_room(run: Run) -> 
         await_that('others grant locks', lambda: other.ask('PUT', '/v1/locks/deploy?ttl=60s').ok)
         full.free_volume()
         cluster.expect_whole()
-        await_that('the alarm ends', lambda: not full.has_alarm('the volume'))
+        await_that('the alarm ends', lambda: not has_volume_alarm(full))
 
 
 def test_members_go_on_in_their_reserves_when_others_fill_all_volumes(run: Run) -> None:
@@ -219,11 +225,12 @@ def test_members_that_can_write_nothing_wait_and_heed_a_stop(run: Run) -> None:
         for member in cluster.members:
             member.seam.set_full(True)
         assert not cluster.put('meanwhile').ok
-        await_that('all wait', lambda: all(each.has_alarm('waits for room') for each in cluster.members))
+        await_that('all wait', lambda: all(each.alarm('disk-full') for each in cluster.members))
         assert cluster.members[0].stop() == 70
         cluster.members[0].seam.set_full(False)
         cluster.members[0].start()
-        await_that('its start cannot be noted', lambda: 'no room on its volume' in cluster.members[1].log())
+        await_that('its start cannot be noted',
+                   lambda: re.search(r'member \d+ has no disk space', cluster.members[1].log()))
         assert cluster.members[1].ask('GET', '/livez').ok
 
         for member in cluster.members[1:]:
@@ -242,12 +249,12 @@ def test_a_member_without_inodes_goes_on_in_its_log(run: Run) -> None:
         subprocess.run([*remount, f'remount,nr_inodes={inodes.f_files - inodes.f_ffree}'], check=True)
 
         cluster.write('k')
-        await_that('it says so', lambda: member.has_alarm('inodes'))
+        await_that('it says so', lambda: member.alarm('disk-full-for-state'))
 
-        assert cluster.put('meanwhile').ok and 'waits for room' not in member.log()
+        assert cluster.put('meanwhile').ok and 'code=disk-full ' not in member.log()
         await_that('only the reserve has blocks', member.shrink_volume)
         subprocess.run([*remount, f'remount,nr_inodes={inodes.f_files}'], check=True)
-        await_that('the state is written', lambda: not member.has_alarm('inodes'), 120)
+        await_that('the state is written', lambda: not member.alarm('disk-full-for-state'), 120)
         cluster.expect_whole()
 
 
@@ -265,7 +272,7 @@ def test_an_unused_member_begins_anew_with_a_volume_for_its_state(run: Run) -> N
 
             member.start()
 
-            assert member.comes_to('/livez') and 'beginning anew' in member.log()
+            assert member.comes_to('/livez') and 'reinitialising the data directory' in member.log()
             cluster.start()
         finally:
             member.kill()

@@ -21,8 +21,8 @@ from system.storage.cgroups import Cgroup, scratch_cgroup
 
 pytestmark = pytest.mark.unsanitized('sanitizers multiply the memory of a member')
 
-STATE_ALARM = 'the memory for the state'
-REJECTION_ALARM = 'has no room for a larger state'
+STATE_ALARM = 'state-memory-usage'
+REJECTION_ALARMS = ('member-storage-full', 'disk-space-insufficient')
 
 
 def launch_with(member: Member, launcher: Sequence[str]) -> None:
@@ -65,7 +65,7 @@ def is_rejected(answer: Answer) -> bool:
 def fill(cluster: Cluster) -> None:
     has_warned = False
     for number in range(200):
-        has_warned = has_warned or cluster.members[0].has_alarm(STATE_ALARM)
+        has_warned = has_warned or bool(cluster.members[0].alarm(STATE_ALARM))
         if is_rejected(cluster.put(f'large/{number}', MIB)):
             assert has_warned, 'no alarm came before the rejection'
             return
@@ -97,8 +97,9 @@ def put_many(member: Member, folder: str, count: int, value: str) -> Answer:
 
 
 def await_no_alarms(cluster: Cluster) -> None:
+    codes = STATE_ALARM, 'memory-low', 'memory-exhausted', *REJECTION_ALARMS
     await_that('the alarms end', lambda: not any(
-        member.has_alarm('memory') or member.has_alarm(REJECTION_ALARM) for member in cluster.members))
+        alarm['code'] in codes for member in cluster.members for alarm in member.status()['active_alarms']))
 
 
 def test_full_members_serve_restart_catch_up_and_recover_after_deletes(run: Run) -> None:
@@ -183,7 +184,7 @@ def test_plain_idempotency_keys_leave_memory_for_locks_and_other_writes(run: Run
 
         await_that('plain keys are refused', load_is_limited, 180)
 
-        assert member.has_alarm(STATE_ALARM) and not member.has_alarm(REJECTION_ALARM)
+        assert member.alarm(STATE_ALARM) and not any(map(member.alarm, REJECTION_ALARMS))
         assert member.ask('PUT', '/v1/locks/free?ttl=1m', headers={'Idempotency-Key': 'lock'}).ok
         run_program(run.programs / 'gavel', 'put', 'new', 'value')
         for level in RELEASES:
@@ -213,7 +214,7 @@ def exhausted(member: Member, cgroup: Cgroup) -> Iterator[None]:
     """Another process takes nearly all of a limit of 512 MiB."""
     # A process cannot run in a cgroup v2 that has children.
     with neighbour(cgroup.child('neighbour'), 476 * MIB - member.metric('gavel_memory_used_bytes')):
-        await_that('it raises an alarm', lambda: member.has_alarm('almost out of memory'))
+        await_that('it raises an alarm', lambda: member.alarm('memory-exhausted'))
         yield
 
 

@@ -3,6 +3,7 @@ import collections
 import concurrent.futures
 import http.client
 import os
+import re
 import threading
 from pathlib import Path
 
@@ -16,6 +17,16 @@ from support.namespaces import MOUNTS
 from support.run import Run
 
 pytestmark = pytest.mark.namespace(MOUNTS)
+
+
+def logs_enough_space(log: str) -> bool:
+    """True if an alarm about the volume was cleared, and no other one replaced it at the same reading."""
+    changes = re.findall(r'code=(\S+) severity=\S+ free_bytes=(\d+) event=alarm-(\w+)', log)
+    assert changes, 'the log has no alarm about the volume'
+    for (code, free, change), (next_code, next_free, _) in zip(changes, [*changes[1:], ('', '', '')]):
+        if change == 'cleared' and (next_free != free or next_code == code):
+            return True
+    return False
 
 
 def write_keys(cluster: Cluster, count: int, size: int, through: Member | None = None) -> None:
@@ -64,7 +75,7 @@ def test_a_state_is_overwritten_again_and_again_beside_a_fraction_of_its_size(ru
             parts += member.directory.glob('state/*.part')
 
         cluster.expect_whole()
-        assert parts and 'waits for room' not in member.log()
+        assert parts and 'code=disk-full ' not in member.log()
         assert member.stop() == 0
         cluster.start()
         cluster.expect_whole()
@@ -83,7 +94,7 @@ def test_backups_that_keep_the_room_are_cut(run: Run) -> None:
         with concurrent.futures.ThreadPoolExecutor() as pool:
             backups = pool.submit(keep_backups_open, member, has_ended)
             try:
-                await_that('a backup is open', lambda: 'backup' in member.log())
+                await_that('a backup is open', lambda: 'event=backup\n' in member.log())
                 link.unlink()
                 write_keys(cluster, 200, MIB // 4)
             finally:
@@ -91,7 +102,8 @@ def test_backups_that_keep_the_room_are_cut(run: Run) -> None:
             backups.result()
 
         cluster.expect_whole()
-        assert 'backups are cut short: the state needs' in member.log()
+        assert any('event=backups-aborted' in line and 'map_bytes' not in line
+                   for line in member.log().splitlines())
         await_that('it gives a whole backup', lambda: gives_a_backup(run, member))
 
 
@@ -133,23 +145,23 @@ def test_a_member_gives_up_a_snapshot_without_room_for_a_newer_and_smaller_one(r
         commit(leader)
         away.leave_room(30 * MIB)
         away.start()
-        await_that('the snapshot does not fit', lambda: 'waits for room' in away.log())
+        await_that('the snapshot does not fit', lambda: 'code=disk-full ' in away.log())
 
         def has_fetched_anew() -> bool:
             assert away.ask('GET', '/readyz').status == 503
-            return away.log().count('installing a snapshot slot') > installs
+            return away.log().count('event=snapshot-installing') > installs
 
-        installs = away.log().count('installing a snapshot slot')
+        installs = away.log().count('event=snapshot-installing')
         await_that('it has fetched anew', has_fetched_anew)
-        await_that('nobody counts on it', lambda: leader.has_alarm('cannot write'))
+        await_that('nobody counts on it', lambda: leader.alarm('member-disk-unwritable'))
         assert leader.ask('DELETE', '/v1/config/bulk?recursive=true').ok
         for number in range(200):
             assert leader.ask('DELETE', f'/v1/history?key=bulk/{number}').ok
         commit(leader)
 
         cluster.expect_whole()
-        assert 'a snapshot found no room' in away.log()
-        assert 'has room again' not in away.log().partition('a snapshot found no room')[0]
+        assert 'event=snapshot-no-space' in away.log()
+        assert not logs_enough_space(away.log().partition('event=snapshot-no-space')[0])
         assert away.ask('GET', '/v1/config/bulk/7').status == 404
 
 

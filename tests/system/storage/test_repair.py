@@ -17,6 +17,10 @@ from support.run import Run
 pytestmark = pytest.mark.namespace(MOUNTS)
 
 
+def has_corruption_alarm(member: Member) -> bool:
+    return bool(member.alarm('state-file-corrupt') or member.alarm('log-entry-corrupt'))
+
+
 def damage_the_front(path: Path) -> None:
     with open(path, 'r+b') as file:
         file.write(b'\xff')
@@ -64,8 +68,8 @@ def test_a_damaged_file_spoils_no_backup_and_is_written_anew(run: Run) -> None:
             else:
                 merge_all(cluster, member)
 
-            await_that('it is mended', lambda: 'written anew from memory: look' in member.log())
-            assert '.rows is damaged' in member.log() and not member.has_alarm('is damaged')
+            await_that('it is mended', lambda: 'event=state-rebuilt' in member.log())
+            assert '.rows is corrupt' in member.log() and not has_corruption_alarm(member)
             assert gives_a_backup(run, member)
             cluster.lose_power()
             cluster.start()
@@ -90,7 +94,7 @@ def test_each_call_of_the_mend_fails(run: Run) -> None:
             assert not member.ask('GET', '/v1/backup').ok
 
             await_that('it is mended or has ended',
-                       lambda: 'written anew from memory: look' in member.log() or not member.runs())
+                       lambda: 'event=state-rebuilt' in member.log() or not member.runs())
             return outlive(cluster, member, how)
 
     fail_each_call(run, life, 4)
@@ -105,8 +109,8 @@ def test_a_stop_without_room_for_the_mend_tells_of_the_damage(run: Run) -> None:
         for command in 'member can-stop', 'restart -- false', 'restart --rescue -- false':
             asked = subprocess.run([run.programs / 'gavel', f'--endpoint=http://127.0.0.1:{member.port}',
                                     *command.split()], capture_output=True, text=True, timeout=60)
-            assert asked.returncode == 1 and 'has a damaged file' in asked.stdout + asked.stderr, asked
-        assert member.stop() == 0 and 'the stored state stays damaged' in member.log()
+            assert asked.returncode == 1 and 'has a corrupt state file' in asked.stdout + asked.stderr, asked
+        assert member.stop() == 0 and 'event=state-left-corrupt' in member.log()
 
 
 def test_a_rescue_restarts_a_damaged_member_that_has_died_and_none_that_is_silent(run: Run) -> None:
@@ -123,7 +127,7 @@ def test_a_rescue_restarts_a_damaged_member_that_has_died_and_none_that_is_silen
             asked = subprocess.run([*gavel, 'restart', '--rescue', '--ready-within=5s', check, '--', 'true'],
                                    capture_output=True, text=True, timeout=60)
 
-            assert ('restarting n1' if is_restarted else 'has a damaged file') in asked.stderr, asked
+            assert ('restarting n1' if is_restarted else 'has a corrupt state file') in asked.stderr, asked
 
 
 def test_a_member_with_a_damaged_file_answers_while_its_reserve_stalls(run: Run) -> None:
@@ -150,9 +154,9 @@ def test_a_damaged_file_raises_an_alarm_until_there_is_room_to_write_it_anew(run
             if number == 1:  # A small file, whose merge would fit.
                 damage_the_front(member.row_files()[-1])
 
-        assert member.has_alarm('.rows is damaged') and len(member.row_files()) < 25
+        assert member.alarm('state-file-corrupt') and len(member.row_files()) < 25
         member.free_volume()
-        await_that('it is mended', lambda: not member.has_alarm('is damaged'))
+        await_that('it is mended', lambda: not has_corruption_alarm(member))
         member.kill()
         cluster.start()
         cluster.expect_whole()
@@ -173,8 +177,8 @@ def test_a_member_gets_its_snapshot_from_one_whose_file_is_damaged(run: Run) -> 
 
         away.start()
 
-        await_that('it is installed', lambda: 'installed a snapshot' in away.log())
-        assert 'written anew from memory: look' in source.log()
+        await_that('it is installed', lambda: 'event=snapshot-installed' in away.log())
+        assert 'event=state-rebuilt' in source.log()
         cluster.start()
         cluster.expect_whole()
 
@@ -193,7 +197,7 @@ def start_with_known_damage(member: Member, free_bytes: int) -> None:
         with contextlib.suppress(FileNotFoundError):
             damage_the_largest_file(member)
         member.ask('GET', '/v1/backup?consistency=stale')
-        is_found = member.has_alarm('.rows is damaged')
+        is_found = bool(member.alarm('state-file-corrupt'))
         assert is_found or merges() or files - set(member.row_files()), 'only a merge takes damage away'
         return is_found
     await_that('it finds the damage', has_found_damage)
@@ -214,7 +218,7 @@ def test_a_member_with_a_damaged_file_mends_it_before_it_tries_a_snapshot_that_d
 
         for member in others:
             member.start()
-        await_that('it has fetched', lambda: away.has_alarm('snapshot waits'))
+        await_that('it has fetched', lambda: away.alarm('snapshot-waiting-for-disk'))
 
         assert away.ask('GET', '/v1/config/before0?consistency=stale').ok
         filler = away.volume / 'filler'
@@ -222,7 +226,7 @@ def test_a_member_with_a_damaged_file_mends_it_before_it_tries_a_snapshot_that_d
         await_that('it tries', lambda: 'installing a snapshot' in away.log())
         away.free_volume()
         cluster.expect_whole()
-        assert 'installing a snapshot' in away.log().partition('written anew from memory: look')[2]
+        assert 'installing a snapshot' in away.log().partition('event=state-rebuilt')[2]
 
 
 def test_a_snapshot_that_fits_takes_the_place_of_damaged_files_whose_mend_does_not(run: Run) -> None:
@@ -243,7 +247,7 @@ def test_a_snapshot_that_fits_takes_the_place_of_damaged_files_whose_mend_does_n
         first.start()
         second.start()
 
-        await_that('it is installed', lambda: 'installed a snapshot' in away.log())
-        assert not away.has_alarm('is damaged') and 'written anew from memory: look' not in away.log()
+        await_that('it is installed', lambda: 'event=snapshot-installed' in away.log())
+        assert not has_corruption_alarm(away) and 'event=state-rebuilt' not in away.log()
         away.free_volume()
         cluster.expect_whole()

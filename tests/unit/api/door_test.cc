@@ -66,6 +66,15 @@ TEST(Door, LetsWritesOfListedOriginsIn) {
     }
 }
 
+TEST(Door, IgnoresTheCaseOfAnOriginsScheme) {
+    EXPECT_TRUE(is_origin("HTTPS://ui.example"));
+    const std::vector<std::string> origins{"HTTPS://ui.example"};
+    for (const std::string origin : {"https://ui.example", "Https://ui.example"}) {
+        EXPECT_EQ(std::string(listed_origin(request({{"origin", origin}}), origins)), origin);
+    }
+    EXPECT_TRUE(listed_origin(request({{"origin", "HTTP://ui.example"}}), origins).empty());
+}
+
 TEST(Door, KnowsWhatAnOriginIs) {
     for (const auto* origin : {"https://ui.example", "http://localhost:3000", "http://127.0.0.1:80",
                                "http://[::1]:8080", "http://a-b.c"}) {

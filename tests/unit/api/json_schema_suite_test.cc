@@ -25,13 +25,13 @@ const std::filesystem::path suite =
 // What docs/http-api.md says is refused when a schema is set. A schema of the suite is judged by
 // rightly or refused for one of these reasons; there is no third.
 constexpr std::array documented{
-    "a keyword that is not known here",
-    "named anew; $schema and $id stand at its root",
-    "here a reference is # and a JSON pointer",
-    "names a $schema that is not known here",
-    "a keyword that 2020-12 has not",
+    "uses an unsupported keyword",
+    "$schema and $id are supported only at the root",
+    "a reference must be # followed by a JSON pointer",
+    "has an unsupported $schema",
+    "a keyword that draft 2020-12 does not define",
     "which draft-07 ignores",
-    "a pattern that has an escape that is not known here",
+    "a pattern that has an unsupported escape",
 };
 
 struct Draft {

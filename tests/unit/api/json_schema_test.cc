@@ -95,7 +95,7 @@ TEST(JsonSchema, HoldsNumbersToWhatTheyAreMultiplesOf) {
                 {R"({"multipleOf":7})", {"0"}, {"18446744073709551616", "1180591620717411303424"}},
                 {R"({"multipleOf":2})", {"18446744073709551616", "123456789012345667584"}, {}}});
     EXPECT_THAT(judged(R"({"multipleOf":0.5})", "0.75"),
-                ElementsAre(Reason{"", "is no multiple of 0.5"}));
+                ElementsAre(Reason{"", "must be a multiple of 0.5"}));
 }
 
 TEST(JsonSchema, TakesEqualNumbersForEqualHoweverTheyAreWritten) {
@@ -181,13 +181,14 @@ TEST(JsonSchema, TellsWhereAndWhy) {
         "required":["port"],"additionalProperties":false})";
 
     EXPECT_THAT(judged(schema, R"({"hosts":["db","DB2"],"a/b~c":2,"x":1})"),
-                UnorderedElementsAre(Reason{"", "lacks the member 'port'"},
-                                     Reason{"/hosts/1", "does not match the pattern"},
-                                     Reason{"/a~1b~0c", "is none of the values allowed"},
-                                     Reason{"", "has a member that it may not have: 'x'"}));
+                UnorderedElementsAre(Reason{"", "is missing the required property 'port'"},
+                                     Reason{"/hosts/1", "must match the pattern"},
+                                     Reason{"/a~1b~0c", "must be one of the allowed values"},
+                                     Reason{"", "has a property that is not allowed: 'x'"}));
     EXPECT_THAT(judged(schema, R"({"port":70000})"),
-                ElementsAre(Reason{"/port", "is more than 65535"}));
-    EXPECT_THAT(judged(schema, R"({"port":"80"})"), ElementsAre(Reason{"/port", "is not integer"}));
+                ElementsAre(Reason{"/port", "must be at most 65535"}));
+    EXPECT_THAT(judged(schema, R"({"port":"80"})"),
+                ElementsAre(Reason{"/port", "must be of type integer"}));
 }
 
 TEST(JsonSchema, TellsTenReasonsAtMost) {
@@ -198,7 +199,7 @@ TEST(JsonSchema, TellsTenReasonsAtMost) {
     const auto reasons = judged(R"({"items":{"type":"integer"}})", value);
 
     ASSERT_THAT(reasons, SizeIs(JsonSchema::reasons_max));
-    EXPECT_EQ(reasons.back(), (Reason{"/9", "is not integer"}));
+    EXPECT_EQ(reasons.back(), (Reason{"/9", "must be of type integer"}));
     const std::string name(100'000, 'n');
     const auto long_name =
         judged(R"({"additionalProperties":{"type":"integer"}})", "{\"" + name + "\":\"\"}");
@@ -207,22 +208,23 @@ TEST(JsonSchema, TellsTenReasonsAtMost) {
 }
 
 TEST(JsonSchema, RefusesWhatItCouldNotHoldAValueTo) {
-    EXPECT_THAT(schema_refusal("nonsense"), HasSubstr("is not JSON"));
-    EXPECT_THAT(schema_refusal("3"), HasSubstr("neither an object nor true or false"));
+    EXPECT_THAT(schema_refusal("nonsense"), HasSubstr("is not valid JSON"));
+    EXPECT_THAT(schema_refusal("3"), HasSubstr("must be an object or a boolean"));
     EXPECT_THAT(schema_refusal(R"({"$schema":"http://json-schema.org/draft-04/schema#"})"),
                 HasSubstr("draft-07 and 2020-12"));
     EXPECT_THAT(schema_refusal(R"({"$ref":"http://example.com/schema"})"),
                 HasSubstr("JSON pointer"));
     EXPECT_THAT(schema_refusal(R"({"$ref":"other.json#/a"})"), HasSubstr("JSON pointer"));
-    EXPECT_THAT(schema_refusal(R"({"$ref":"#/$defs/a"})"), HasSubstr("there is nothing"));
+    EXPECT_THAT(schema_refusal(R"({"$ref":"#/$defs/a"})"), HasSubstr("which does not exist"));
     EXPECT_THAT(schema_refusal(R"({"proprties":{}})"), HasSubstr("/proprties"));
     EXPECT_THAT(schema_refusal(R"({"items":[{}]})"), HasSubstr("prefixItems"));
     EXPECT_THAT(schema_refusal(R"({"dependencies":{}})"), HasSubstr("dependentRequired"));
     EXPECT_THAT(schema_refusal(R"({"properties":{"a":{"$id":"x"}}})"), HasSubstr("root"));
     EXPECT_THAT(schema_refusal(R"({"properties":{"a":{"pattern":"("}}})"),
                 HasSubstr("at '/properties/a/pattern'"));
-    EXPECT_THAT(schema_refusal(R"({"type":"int"})"), HasSubstr("JSON has not"));
-    EXPECT_THAT(schema_refusal(R"({"type":"string","type":"null"})"), HasSubstr("twice"));
+    EXPECT_THAT(schema_refusal(R"({"type":"int"})"), HasSubstr("names an unknown type"));
+    EXPECT_THAT(schema_refusal(R"({"type":"string","type":"null"})"),
+                HasSubstr("duplicate property"));
     for (const auto* schema :
          {R"({"minimum":"1"})", R"({"minLength":-1})", R"({"maxItems":1.5})", R"({"multipleOf":0})",
           R"({"required":"a"})", R"({"enum":1})", R"({"allOf":[]})", R"({"allOf":{}})",
@@ -240,11 +242,11 @@ TEST(JsonSchema, RefusesWhatItCouldNotHoldAValueTo) {
 }
 
 TEST(JsonSchema, RefusesToGoRoundInCircles) {
-    EXPECT_THAT(schema_refusal(R"({"$ref":"#"})"), HasSubstr("circle"));
-    EXPECT_THAT(schema_refusal(R"({"allOf":[{"$ref":"#"}]})"), HasSubstr("circle"));
+    EXPECT_THAT(schema_refusal(R"({"$ref":"#"})"), HasSubstr("circular"));
+    EXPECT_THAT(schema_refusal(R"({"allOf":[{"$ref":"#"}]})"), HasSubstr("circular"));
     EXPECT_THAT(schema_refusal(R"({"$defs":{"a":{"not":{"$ref":"#/$defs/b"}},
                             "b":{"anyOf":[{"$ref":"#/$defs/a"}]}}})"),
-                HasSubstr("circle"));
+                HasSubstr("circular"));
     EXPECT_EQ(schema_refusal(R"({"items":{"$ref":"#"},"properties":{"a":{"$ref":"#"}}})"), "");
 }
 
@@ -260,11 +262,12 @@ std::string nested(std::size_t levels, const std::string& open, const std::strin
 // Whoever may write may try: none of these takes long, or the stack.
 TEST(JsonSchema, IsNotBroughtDownByWhatIsMeantTo) {
     const auto began = std::chrono::steady_clock::now();
-    const auto too_much = HasSubstr("takes too much");
+    const auto too_much = HasSubstr("too expensive");
 
     EXPECT_THAT(schema_refusal(nested(100, R"({"not":)", "}", "{}")), HasSubstr("levels"));
     EXPECT_THAT(judged("{}", nested(500, "[", "]", "")).at(0).text, HasSubstr("64 levels"));
-    EXPECT_THAT(judged("{}", nested(100'000, "[", "]", "")).at(0).text, HasSubstr("not JSON"));
+    EXPECT_THAT(judged("{}", nested(100'000, "[", "]", "")).at(0).text,
+                HasSubstr("not valid JSON"));
 
     // Twice as much with each level.
     const std::string doubling = R"({"allOf":[{"items":{"$ref":"#"}},{"items":{"$ref":"#"}}]})";
@@ -285,12 +288,12 @@ TEST(JsonSchema, IsNotBroughtDownByWhatIsMeantTo) {
     for (int i = 0; i < 150'000; ++i) many += std::to_string(i) + ",";
     many += "0]";
     EXPECT_THAT(judged(R"({"uniqueItems":true})", many),
-                ElementsAre(Reason{"", "has an item twice, the second time at 150000"}));
+                ElementsAre(Reason{"", "has a duplicate item at index 150000"}));
     EXPECT_THAT(judged(R"({"items":{"type":"integer"}})", many), IsEmpty());
     std::string checks = R"({"allOf":[)";
     for (int i = 0; i < 500; ++i) checks += R"({"uniqueItems":true},)";
     checks.back() = ']';
-    EXPECT_THAT(judged(checks + "}", many).at(0).text, HasSubstr("takes too much"));
+    EXPECT_THAT(judged(checks + "}", many).at(0).text, HasSubstr("too expensive"));
 
     const std::string word = '"' + std::string(900'000, 'a') + "!\"";
     EXPECT_THAT(judged(R"({"pattern":"^(a+)+$"})", word), SizeIs(1));
@@ -383,7 +386,7 @@ TEST(JsonSchema, StopsBeforeItWritesWhatTakesTooMuch) {
 
 TEST(JsonSchema, IsRefusedWhenItComesToTooMuch) {
     const auto began = std::chrono::steady_clock::now();
-    const auto too_large = HasSubstr("is too large: there are more than 65536");
+    const auto too_large = HasSubstr("is too large: it has more than 65536");
     const auto all_of = [](const std::string& pattern, std::size_t count) {
         return R"({"allOf":)" + list_of(R"({"pattern":")" + pattern + "\"}", count) + "}";
     };
@@ -397,13 +400,13 @@ TEST(JsonSchema, IsRefusedWhenItComesToTooMuch) {
 
 TEST(JsonSchema, RefusesAValueThatReadersTakeDifferently) {
     EXPECT_THAT(judged(R"({"properties":{"a":{"type":"integer"}}})", R"({"a":"x","a":1})"),
-                ElementsAre(Reason{"", "has a member twice in one object"}));
-    EXPECT_THAT(judged("{}", "nonsense"), ElementsAre(Reason{"", "is not JSON"}));
+                ElementsAre(Reason{"", "contains an object with a duplicate property"}));
+    EXPECT_THAT(judged("{}", "nonsense"), ElementsAre(Reason{"", "is not valid JSON"}));
 }
 
 // It is JSON all the same, and no reader has a value for it.
 TEST(JsonSchema, RefusesANumberOutOfRange) {
-    const auto out_of_range = ElementsAre(Reason{"", "has a number out of range"});
+    const auto out_of_range = ElementsAre(Reason{"", "contains a number that is out of range"});
     const std::string ports = R"({"properties":{"port":{"maximum":65535}}})";
     for (const auto* number : {"1e400", "-1e400", "1E+999999999999"}) {
         EXPECT_THAT(judged(ports, R"({"port":)" + std::string(number) + "}"), out_of_range);
@@ -413,7 +416,8 @@ TEST(JsonSchema, RefusesANumberOutOfRange) {
     }
     EXPECT_THAT(judged("true", std::string(400, '9')), out_of_range);
     EXPECT_THAT(judged(ports, R"({"port":1e-400,"x":1e308})"), IsEmpty());
-    EXPECT_EQ(schema_refusal(R"({"maximum":1e400})"), "the schema has a number out of range");
+    EXPECT_EQ(schema_refusal(R"({"maximum":1e400})"),
+              "the schema contains a number that is out of range");
 }
 
 TEST(JsonSchemaReason, NamesALargeBoundExactly) {

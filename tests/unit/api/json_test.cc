@@ -43,12 +43,13 @@ TEST(JsonObject, GivesItsFields) {
 }
 
 TEST(JsonObject, RefusesAFieldThatStandsTwiceOnAnyLevel) {
-    EXPECT_EQ(json_refusal(R"({"a":1,"a":2})"), "has the field \"a\" twice");
-    EXPECT_EQ(json_refusal(R"({"m":{"x":1,"\u0078":2}})"), "has the field \"x\" twice");
+    EXPECT_EQ(json_refusal(R"({"a":1,"a":2})"), "contains the field \"a\" more than once");
+    EXPECT_EQ(json_refusal(R"({"m":{"x":1,"\u0078":2}})"),
+              "contains the field \"x\" more than once");
     std::string many = "{";
     for (int i = 0; i < 100; ++i) many += "\"k" + std::to_string(i) + "\":0,";
-    EXPECT_EQ(json_refusal(many + "\"k3\":1}"), "has the field \"k3\" twice");
-    EXPECT_EQ(json_refusal(many + "\"k99\":1}"), "has the field \"k99\" twice");
+    EXPECT_EQ(json_refusal(many + "\"k3\":1}"), "contains the field \"k3\" more than once");
+    EXPECT_EQ(json_refusal(many + "\"k99\":1}"), "contains the field \"k99\" more than once");
     EXPECT_EQ(json_refusal(many + "\"k100\":1}"), "");
 }
 
@@ -96,7 +97,14 @@ TEST(JsonObject, RefusesWhatIsNotOneObjectInUtf8) {
                              "// c\n{}"}) {
         EXPECT_NE(json_refusal(text), "") << text;
     }
-    EXPECT_EQ(json_refusal("{\"a\":\"\xff\"}"), "is not UTF-8");
+    EXPECT_EQ(json_refusal("{\"a\":\"\xff\"}"), "is not valid UTF-8");
+}
+
+TEST(JsonObject, ReportsValidJsonOfAnotherTypeAsSuch) {
+    EXPECT_EQ(json_refusal(" [1, 2]"), "must be a JSON object, not an array");
+    EXPECT_EQ(json_refusal("17"), "must be a JSON object");
+    EXPECT_EQ(json_refusal("[1,"), "is not valid JSON at byte 0");
+    EXPECT_EQ(parse_json_array("{}", 2).error().why, "must be a JSON array");
 }
 
 TEST(JsonArray, IsTakenApart) {

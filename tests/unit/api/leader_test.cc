@@ -53,7 +53,7 @@ TEST_F(LeaderOverHttp, StaysWhereItIsWhenNobodyElseCanLead) {
     const auto learner = desk.post("/v1/leader", R"({"member_id":4})");
     EXPECT_EQ(learner->status(), 409U);
     EXPECT_EQ(learner->code(), "cannot-lead");
-    EXPECT_EQ(learner->json()["detail"], "member 4 (n4) has no vote");
+    EXPECT_EQ(learner->json()["detail"], "member 4 (n4) is not a voter");
     EXPECT_EQ(desk.post("/v1/leader", R"({"member_id":9})")->code(), "member-not-found");
     EXPECT_THAT(desk.gateway.hand_overs, IsEmpty());
 }
@@ -61,7 +61,7 @@ TEST_F(LeaderOverHttp, StaysWhereItIsWhenNobodyElseCanLead) {
 TEST_F(LeaderOverHttp, GoesToOneThatIsAwayOnlyByForce) {
     const auto call = desk.post("/v1/leader", R"({"member_id":3})");
     EXPECT_EQ(call->code(), "not-caught-up");
-    EXPECT_EQ(call->json()["detail"], "member 3 (n3) was never heard from");
+    EXPECT_EQ(call->json()["detail"], "member 3 (n3) has never been reached");
 
     EXPECT_EQ(desk.post("/v1/leader?force=true", R"({"member_id":3})")->status(), 200U);
     EXPECT_THAT(desk.gateway.hand_overs, ElementsAre(HandOverWish{3, 0, true}));
@@ -71,7 +71,8 @@ TEST_F(LeaderOverHttp, SaysWhoLeadsWhenItDoesNotMoveInTime) {
     desk.gateway.failure = Failure{Failure::Kind::timed_out};
     const auto call = desk.post("/v1/leader", R"({"member_id":2})");
     EXPECT_EQ(call->status(), 504U);
-    EXPECT_EQ(call->json()["detail"], "member 2 does not lead yet; member 1 does");
+    EXPECT_EQ(call->json()["detail"],
+              "member 2 has not become the leader yet; the leader is member 1");
 
     desk.gateway.failure = Failure{Failure::Kind::no_leader};
     EXPECT_EQ(desk.post("/v1/leader", "")->code(), "no-leader");

@@ -278,7 +278,8 @@ TEST_F(LockResource, IsReleasedByASharedTokenOnlyWithTheSession) {
 
     const auto unclear = desk.remove("/v1/locks/a?token=7");
     EXPECT_EQ(unclear->code(), "not-holder");
-    EXPECT_EQ(unclear->json()["detail"], "2 sessions have that token: name one as well");
+    EXPECT_EQ(unclear->json()["detail"],
+              "2 sessions share this fencing token; specify the session as well");
     EXPECT_EQ(desk.remove("/v1/locks/a?token=7&session=s1")->status(), 200U);
 }
 
@@ -312,10 +313,9 @@ TEST_F(LockResource, IsHeldByARepeatForAsLongAsByTheFirstTry) {
     EXPECT_EQ(again->code(), "stale-token");
     EXPECT_EQ(again->json()["token"], token);
     EXPECT_EQ(again->json()["retryable"], false);
-    EXPECT_EQ(
-        again->json()["detail"],
-        "it was done at revision 3, and what it gave is over: the live token is 6; for another "
-        "try take another Idempotency-Key");
+    EXPECT_EQ(again->json()["detail"],
+              "the request succeeded at revision 3, but its result is no longer valid: the current "
+              "fencing token is 6; use a new Idempotency-Key to try again");
 }
 
 TEST_F(LockResource, IsNoLongerHeldBySomebodyWhomARefusalIsKeptOf) {
@@ -332,8 +332,8 @@ TEST_F(LockResource, IsNoLongerHeldBySomebodyWhomARefusalIsKeptOf) {
     EXPECT_EQ(again->json()["retryable"], false);
     EXPECT_EQ(again->json()["repeated"], true);
     EXPECT_EQ(again->json()["detail"],
-              "the first try was refused: held by session s1; for another try take another "
-              "Idempotency-Key");
+              "the first attempt was rejected: held by session s1; use a new Idempotency-Key to "
+              "try again");
 }
 
 TEST_F(LockResource, IsTakenAwayByForceWithAWordOfWhoAndWhy) {
@@ -410,7 +410,8 @@ TEST_F(SeveralLocksResource, AreWaitedForTogether) {
     EXPECT_EQ(waits->status(), 0U);
     EXPECT_EQ(desk.get("/v1/locks/a")->json()["held"], false);
     EXPECT_EQ(desk.waits.taken(), 1U);
-    EXPECT_EQ(desk.put("/v1/locks/a", s2)->json()["detail"], "free again, or another one's turn");
+    EXPECT_EQ(desk.put("/v1/locks/a", s2)->json()["detail"],
+              "no longer held, or reserved for an earlier waiter");
 
     desk.remove("/v1/locks/b?session=s2");
 

@@ -250,7 +250,7 @@ TEST(MemberPlan, CountsVotersThatAreApartOnlyBesideOneThatCouldLeadBoth) {
 
     EXPECT_EQ(plan.before.live, 3U);
     EXPECT_EQ(plan.verdict, Verdict::unsafe);
-    EXPECT_THAT(plan.reasons.at(0).detail, ::testing::HasSubstr(") does not hear member 3"));
+    EXPECT_THAT(plan.reasons.at(0).detail, ::testing::HasSubstr(") cannot reach member 3"));
     EXPECT_EQ(plan_members(status, RemoveMember{2}).verdict, Verdict::safe);
     EXPECT_EQ(plan_members(status, RemoveMember{3}).verdict, Verdict::safe);
 }

@@ -42,6 +42,16 @@ protected:
               {a_member(1), a_member(2), a_member(3), a_member(4, Role::learner)}};
 };
 
+TEST_F(MembersOverHttp, IgnoresTheCaseOfTheClientAddressScheme) {
+    desk.gateway.fills = false;
+
+    const auto call =
+        desk.post("/v1/members",
+                  R"({"name":"n5","peer_address":"db5:7500","client_address":"HTTP://db5:7400"})");
+
+    EXPECT_EQ(call->status(), 202U);
+}
+
 TEST_F(MembersOverHttp, AddsALearnerAndTellsItAllThatItNeeds) {
     desk.gateway.fills = false;
 
@@ -284,7 +294,7 @@ TEST_F(MembersOverHttp, DoesNotPromoteWhoHasNotCaughtUp) {
     EXPECT_EQ(call->code(), "not-caught-up");
     EXPECT_EQ(call->json()["retryable"], true);
     EXPECT_EQ(call->json()["plan"]["reasons"][0], json::parse(R"({"code":"not-caught-up",
-        "level":"unsafe","detail":"member 4 (n4) was never heard from","member_id":4})"));
+        "level":"unsafe","detail":"member 4 (n4) has never been reached","member_id":4})"));
     EXPECT_EQ(desk.post("/v1/members/4/promote?force")->status(), 200U);
 }
 

@@ -114,7 +114,8 @@ TEST(Address, IsAHostThatOthersReachAndAPort) {
     EXPECT_TRUE(check_address(std::string(254, 'a').append(":1")));
     // Members can tell each other no longer one, and a long port leaves less for the host.
     EXPECT_FALSE(check_address(std::string(250, 'a').append(":65535")));
-    EXPECT_EQ(check_address(std::string(251, 'a').append(":65535"))->why, "longer than 256 bytes");
+    EXPECT_EQ(check_address(std::string(251, 'a').append(":65535"))->why,
+              "must not be longer than 256 bytes");
 }
 
 TEST(Cursor, ComesBackAsItWasGivenOut) {

@@ -21,7 +21,7 @@ TEST(Problem, IsWrittenAsRfc9457Says) {
     EXPECT_EQ(response.field("Retry-After"), "1");
     EXPECT_EQ(response.field("X"), "y");
     EXPECT_EQ(json::parse(response.body), (json{{"type", "urn:gavel:problem:no-leader"},
-                                                {"title", "There is no leader"},
+                                                {"title", "No leader"},
                                                 {"status", 503},
                                                 {"detail", "a \"quoted\" detail"},
                                                 {"code", "no-leader"},
@@ -121,7 +121,7 @@ TEST(Problem, NamesTheHolder) {
     EXPECT_EQ(more["holder_count"], 4);
     EXPECT_EQ(more["detail"], "a/b is held by session s4 and 3 more");
     EXPECT_EQ(body(to_problem(Outcome(LockHeld{0, 9, 2})))["detail"],
-              "under the lock-delay of a lapsed session");
+              "unavailable during the lock-delay of an expired session");
     EXPECT_EQ(body(to_problem(Outcome(PreconditionFailed{17})))["revision"], 17);
 }
 

@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "tests/support/alarms.h"
 #include "tests/unit/api/desk.h"
 
 namespace gavel::api {
@@ -165,8 +166,8 @@ TEST(Health, HasTheAlarmsOfOthersAndNamesAMissingMemberOnce) {
         .newest_level = statemachine::newest_level,
         .condition = Condition{.ready = true,
                                .leader_id = own.leader_id,
-                               .alarms = {"the volume is full",
-                                          "member 3 (n3) was not heard from for 10 s or longer"}}};
+                               .alarms = {make_alarm(AlarmCode::disk_space_low),
+                                          make_alarm_about(3, AlarmCode::member_unreachable)}}};
     desk.gateway.views[3] = {.last_contact = 20s};
 
     const json health = desk.get("/v1/health")->json();
@@ -179,6 +180,7 @@ TEST(Health, HasTheAlarmsOfOthersAndNamesAMissingMemberOnce) {
     }
     EXPECT_THAT(problems,
                 ::testing::ElementsAre("no-fault-tolerated ", "member-unreachable n3", "alarm n2"));
+    EXPECT_EQ(health.at("findings").at(2).at("alarm"), "disk-space-low");
     EXPECT_EQ(health.at("alive"), 2);
 }
 

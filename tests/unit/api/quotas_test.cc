@@ -58,8 +58,8 @@ TEST(QuotasOverHttp, RefuseWhatIsTooMuchWithTheNumbers) {
     EXPECT_EQ(refused->code(), "quota-exceeded");
     EXPECT_EQ(refused->json()["retryable"], false);
     EXPECT_EQ(refused->json()["detail"],
-              "the quota of the keys under 'app/' is 20 bytes, 10 are in use, and this asks for 11 "
-              "more");
+              "the quota for the prefix 'app/' is 20 bytes, 10 are in use, and this request needs "
+              "11 more");
     EXPECT_EQ(refused->json()["quota"],
               json::parse(R"({"prefix":"app/","what":"bytes","limit":20,"used":10,"asked":11})"));
     EXPECT_EQ(desk.remove("/v1/config/app/a")->status(), 200U);

@@ -59,14 +59,14 @@ TEST_F(SchemasOverHttp, RefuseWhatDoesNotFitAndSayWhereAndWhy) {
     EXPECT_EQ(body["key"], "app/b");
     EXPECT_EQ(body["schema"], json::parse(R"({"prefix":"app/","revision":1})"));
     EXPECT_EQ(body["violations"],
-              json::parse(R"([{"pointer":"/port","reason":"is not integer"}])"));
+              json::parse(R"([{"pointer":"/port","reason":"must be of type integer"}])"));
     EXPECT_EQ(body["detail"],
-              "the value of 'app/b' does not fit the schema of 'app/': what is at "
-              "/port is not integer");
+              "the value of 'app/b' violates the schema for 'app/': the value at /port must be of "
+              "type integer");
     EXPECT_EQ(desk.get("/v1/config/app/b")->status(), 404U);
     EXPECT_EQ(put_json("other", R"({"port":"80"})")->status(), 201U) << "another prefix";
     EXPECT_EQ(desk.put("/v1/config/app/c", "port=80")->json()["violations"][0]["reason"],
-              "is of type 'application/octet-stream', which is not JSON");
+              "has the content type 'application/octet-stream', which is not JSON");
 }
 
 TEST_F(SchemasOverHttp, OfTheLongestPrefixGoverns) {
@@ -105,7 +105,7 @@ TEST_F(SchemasOverHttp, AreRefusedWhenValuesThatAreThereDoNotFit) {
     const json conflicts = refused->json()["conflicts"];
     ASSERT_EQ(conflicts.size(), 2U);
     EXPECT_EQ(conflicts[0], json::parse(R"({"key":"app/bad","violations":
-                                            [{"pointer":"/port","reason":"is not integer"}]})"));
+                                            [{"pointer":"/port","reason":"must be of type integer"}]})"));
     EXPECT_EQ(conflicts[1]["key"], "app/text");
     EXPECT_EQ(desk.get("/v1/schemas")->json()["schemas"].size(), 0U);
 
@@ -349,7 +349,7 @@ TEST_F(SchemasOverHttp, RefuseANumberOutOfRange) {
     const auto old = put_json("app/a", huge)->json()["revision"].get<int>();
     const auto check = desk.put("/v1/schemas/app/?check=true", ports);
     EXPECT_EQ(check->json()["conflicts"][0]["violations"][0]["reason"],
-              "has a number out of range");
+              "contains a number that is out of range");
     put_json("app/a", R"({"port":1})");
     desk.put("/v1/schemas/app/", ports);
 

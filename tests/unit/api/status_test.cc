@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "tests/support/alarms.h"
 #include "tests/unit/api/desk.h"
 
 namespace gavel::api {
@@ -8,9 +9,39 @@ namespace {
 using nlohmann::json;
 using testing::Desk;
 
+TEST(StatusResource, ListsAlarmsByCodeAndInTheirReleasedWording) {
+    Desk desk;
+    desk.gateway.edit_status().alarms = {
+        make_alarm_about(3, AlarmCode::state_diverged, {{"slot", 7U}}),
+        make_alarm(AlarmCode::disk_space_low),
+        make_alarm(AlarmCode::upgrade_available, {{"level", 8U}})};
+
+    auto status = desk.get("/v1/status")->json();
+
+    for (auto& alarm : status["active_alarms"]) EXPECT_EQ(alarm.erase("message"), 1U);
+    EXPECT_EQ(status["active_alarms"], json::parse(R"([
+        {"code": "state-diverged", "severity": "critical", "member_id": 3, "values": {"slot": 7}},
+        {"code": "disk-space-low", "severity": "warning", "member_id": 1, "values": {}},
+        {"code": "upgrade-available", "severity": "info", "values": {"level": 8}}])"));
+    EXPECT_EQ(status["alarms"],
+              json::array({"the state differs from that of member 3 at slot 7",
+                           "the volume of the data directory is filling up",
+                           "all members know format level 8: run gavel upgrade"}));
+}
+
+TEST(StatusResource, CountsAlarmsByCodeAndSeverityInTheMetrics) {
+    Desk desk;
+    desk.gateway.edit_status().alarms = {make_alarm_about(2, AlarmCode::member_unreachable),
+                                         make_alarm_about(3, AlarmCode::member_unreachable)};
+
+    EXPECT_THAT(desk.get("/metrics")->answer->body,
+                ::testing::HasSubstr(
+                    "\ngavel_alarm{code=\"member-unreachable\",severity=\"warning\"} 2\n"));
+}
+
 TEST(StatusResource, TellsWhatTheMemberKnowsOfItself) {
     Desk desk;
-    desk.gateway.edit_status().alarms = {"the disk is slow"};
+
     desk.gateway.edit_status().log_bytes_max = 12;
     desk.gateway.edit_status().state_bytes_max = 22;
     desk.gateway.edit_status().commits = 31;
@@ -22,7 +53,7 @@ TEST(StatusResource, TellsWhatTheMemberKnowsOfItself) {
         EXPECT_TRUE(status.contains(field)) << field;
     }
     EXPECT_EQ(status["role"], "leader");
-    EXPECT_EQ(status["alarms"], json::array({"the disk is slow"}));
+
     EXPECT_EQ(status["log_bytes_max"], 12);
     EXPECT_EQ(status["state_bytes_max"], 22);
     EXPECT_EQ(status["commits"], 31);

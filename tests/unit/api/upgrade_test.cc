@@ -103,14 +103,14 @@ TEST_F(UpgradeOverHttp, SaysThatARiseGoesOnWhenItTakesTooLong) {
     desk.gateway.views[1].marked = desk.gateway.views[2].marked = newest_level;
     const auto call = upgrade();
     EXPECT_EQ(call->code(), "outcome-unknown");
-    EXPECT_THAT(call->json()["detail"], ::testing::EndsWith("not marked yet: n3"));
+    EXPECT_THAT(call->json()["detail"], ::testing::EndsWith("still waiting for: n3"));
 }
 
 TEST_F(UpgradeOverHttp, PromisesNoRiseBeforeADirectoryIsMarked) {
     desk.gateway.rises = false;
-    EXPECT_THAT(upgrade()->json()["detail"], ::testing::HasSubstr("repeat the request"));
+    EXPECT_THAT(upgrade()->json()["detail"], ::testing::HasSubstr("retry the request"));
     desk.gateway.views[2].marked = newest_level;
-    EXPECT_THAT(upgrade()->json()["detail"], ::testing::HasSubstr("goes on by itself"));
+    EXPECT_THAT(upgrade()->json()["detail"], ::testing::HasSubstr("continues automatically"));
 }
 
 TEST_F(UpgradeOverHttp, SaysOfAnObstacleWhetherTheRiseHasBegun) {
@@ -122,7 +122,7 @@ TEST_F(UpgradeOverHttp, SaysOfAnObstacleWhetherTheRiseHasBegun) {
     desk.gateway.views[2].marked = newest_level;
     const auto answer = upgrade()->json();
     EXPECT_EQ(answer["has_begun"], true);
-    EXPECT_THAT(answer["detail"], ::testing::HasSubstr("n2 cannot go back"));
+    EXPECT_THAT(answer["detail"], ::testing::HasSubstr("n2 can no longer be rolled back"));
 }
 
 TEST_F(UpgradeOverHttp, ShowsNoMoreOfADelayThanIsLeftWhenDatesGoBack) {

@@ -50,12 +50,17 @@ TEST(FramedFile, IsReadInWhateverPiecesItComes) {
     }
 }
 
+TEST(FramedFile, NamesTheCompressionOfACompressedFile) {
+    EXPECT_THAT(read("\x1f\x8b\x08", 1000).complaint, HasSubstr("compressed with gzip"));
+    EXPECT_THAT(read("\x28\xb5\x2f\xfd", 1000).complaint, HasSubstr("compressed with zstd"));
+}
+
 TEST(FramedFile, IsNotCompleteWithoutItsEnd) {
     const std::string file = whole();
     for (std::size_t length = 0; length < file.size(); ++length) {
         EXPECT_FALSE(read(file.substr(0, length), 1000).complete) << length;
     }
-    EXPECT_THAT(read(file + "x", 1000).complaint, HasSubstr("follows its end"));
+    EXPECT_THAT(read(file + "x", 1000).complaint, HasSubstr("data after its end marker"));
 }
 
 TEST(FramedFile, TellsEveryBitThatIsNotAsItWas) {
@@ -78,7 +83,7 @@ TEST(FramedFile, TellsFramesThatAreMissingOrElsewhere) {
     EXPECT_TRUE(read(begin + one + two + end, 1000).complete);
     EXPECT_THAT(read(begin + two + one + end, 1000).complaint, HasSubstr("digest"));
     EXPECT_THAT(read(begin + one + end, 1000).complaint, HasSubstr("digest"));
-    EXPECT_THAT(read(one + two + end, 1000).complaint, HasSubstr("not a backup"));
+    EXPECT_THAT(read(one + two + end, 1000).complaint, HasSubstr("not a Gavel backup"));
 }
 
 TEST(FramedFile, StopsAtWhatItsReaderDoesNotUnderstand) {
@@ -98,7 +103,8 @@ TEST(FramedFile, HasFramesOfAtMost16Mebibytes) {
 
     file[length_at] = 1;  // The lowest byte of the length: one more.
 
-    EXPECT_THAT(read(file, file.size()).complaint, HasSubstr("a frame of 16777217 bytes"));
+    EXPECT_THAT(read(file, file.size()).complaint,
+                HasSubstr("invalid frame length of 16777217 bytes"));
 }
 
 }  // namespace

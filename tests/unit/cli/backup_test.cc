@@ -95,9 +95,9 @@ TEST_F(BackupFile, IsNotTouchedByOneThatIsCutOrDamaged) {
 
     const auto incomplete = run({"backup", file_}, {cut.endpoint()});
     EXPECT_EQ(incomplete.code, exit_error);
-    EXPECT_THAT(incomplete.err, HasSubstr("its end is missing"));
-    EXPECT_THAT(run({"backup", file_}, {broken.endpoint()}).err, HasSubstr("sum is wrong"));
-    EXPECT_THAT(run({"backup", file_}, {other.endpoint()}).err, HasSubstr("not a backup"));
+    EXPECT_THAT(incomplete.err, HasSubstr("the download ended early"));
+    EXPECT_THAT(run({"backup", file_}, {broken.endpoint()}).err, HasSubstr("checksum mismatch"));
+    EXPECT_THAT(run({"backup", file_}, {other.endpoint()}).err, HasSubstr("not a Gavel backup"));
     EXPECT_THAT(run({"backup", "/nowhere/x"}, {cut.endpoint()}).err, HasSubstr("cannot write"));
 
     EXPECT_EQ(contents(), "an older one");
@@ -114,7 +114,7 @@ TEST_F(BackupFile, ReplacesNothingButAFile) {
     for (const auto& name : {pipe, (folder_ / "link").string(), folder_.string()}) {
         const auto ran = run({"backup", name}, {server.endpoint()});
         EXPECT_EQ(ran.code, exit_error);
-        EXPECT_THAT(ran.err, HasSubstr("cannot write " + name + ": it is no regular file"));
+        EXPECT_THAT(ran.err, HasSubstr("cannot write " + name + ": not a regular file"));
     }
     EXPECT_THAT(run({"backup", (folder_ / "loop").string()}, {server.endpoint()}).err,
                 HasSubstr("cannot write"));
@@ -166,7 +166,8 @@ TEST_F(BackupFile, IsBegunAnewAtTheNextEndpoint) {
     const auto ran = run({"backup", file_}, {busy.endpoint(), cut.endpoint(), good.endpoint()});
 
     EXPECT_EQ(ran.code, exit_success) << ran.err;
-    EXPECT_THAT(ran.err, HasSubstr("overloaded: it is so (request r-1); beginning anew"));
+    EXPECT_THAT(ran.err,
+                HasSubstr("overloaded: it is so (request r-1); retrying at the next endpoint"));
     EXPECT_EQ(contents(), a_backup());
 }
 

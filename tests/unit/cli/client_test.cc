@@ -227,7 +227,7 @@ TEST(Client, SaysThatAWriteMayBeDoneWhenAProxyMayHavePassedItOn) {
         auto proxy = another_server(status);
         const auto answer =
             Client({proxy.endpoint(), other.endpoint()}).call({.target = "/", .needs_key = true});
-        EXPECT_THAT(answer.error().detail, HasSubstr("the write may have been done")) << status;
+        EXPECT_THAT(answer.error().detail, HasSubstr("the write may have been applied")) << status;
     }
 }
 

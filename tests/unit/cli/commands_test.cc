@@ -27,7 +27,7 @@ FakeServer answering(const std::string& body) {
 
 TEST(Gavel, SuggestsTheNearestCommandAtBothLevels) {
     EXPECT_EQ(run({"lokc", "a"}).code, exit_usage);
-    EXPECT_EQ(run({"lokc", "a"}).err, "gavel: there is no command 'lokc'; did you mean 'lock'?\n");
+    EXPECT_EQ(run({"lokc", "a"}).err, "gavel: unknown command 'lokc'; did you mean 'lock'?\n");
     EXPECT_THAT(run({"-o", "json", "session", "nwe"}).err, HasSubstr("'session new'"));
     EXPECT_THAT(run({"xyzzy"}).err, HasSubstr("gavel --help"));
 }
@@ -128,7 +128,7 @@ TEST(Gavel, SaysCodeDetailAndRequestIdOfAServersErrorInOneLine) {
     const auto ran = run({"get", "a"}, {server.endpoint()});
 
     EXPECT_EQ(ran.code, exit_error);
-    EXPECT_EQ(ran.err, "gavel: key-not-found: it is so (request r-1)\n");
+    EXPECT_EQ(ran.err, "gavel: key-not-found: key 'a' does not exist (request r-1)\n");
     EXPECT_EQ(ran.out, "");
 }
 
@@ -303,7 +303,8 @@ TEST(Rm, TakesATreeInPiecesThatIsTooLargeToGoAtOnce) {
 
     EXPECT_EQ(ran.code, exit_success) << ran.err;
     EXPECT_EQ(ran.out, "removed 10398 keys of a: revision 30\n");
-    EXPECT_EQ(ran.err, "gavel: these are too many keys for one revision; they go in pieces\n");
+    EXPECT_EQ(ran.err,
+              "gavel: too many keys to remove in one revision; removing them in batches\n");
     const auto pieces = server.requests("POST /v1/transactions");
     ASSERT_EQ(pieces.size(), 4U);
     for (const auto& piece : pieces) {
@@ -326,7 +327,8 @@ TEST(Rm, SaysHowMuchIsGoneWhenAPieceIsRefused) {
     const auto ran = run({"rm", "-r", "a"}, {server.endpoint()});
 
     EXPECT_EQ(ran.code, exit_error);
-    EXPECT_THAT(ran.err, HasSubstr("removed 1 key of a, and then:\ngavel: too-much-at-once"));
+    EXPECT_THAT(ran.err,
+                HasSubstr("removed 1 key of a before this error:\ngavel: too-much-at-once"));
 }
 
 TEST(Txn, SendsTheFileAndShowsWhatWasDone) {
@@ -347,7 +349,7 @@ TEST(Txn, SendsTheFileAndShowsWhatWasDone) {
               "delete     b    1 deleted\n"
               "get        c    {\"n\":1}\n"
               "get        d    no such key\n"
-              "get        e    revision 7, replaced since\n");
+              "get        e    revision 7, since overwritten\n");
     const auto request = server.requests()[0];
     EXPECT_EQ(request.method + " " + request.target, "POST /v1/transactions");
     EXPECT_EQ(request.body, R"({"then":[{"get":{"key":"c"}}]})");
@@ -367,7 +369,7 @@ TEST(Txn, TellsByItsExitCodeThatElseWasDone) {
     const auto ran = run({"txn", "/dev/null"}, {server.endpoint()});
 
     EXPECT_EQ(ran.code, exit_else);
-    EXPECT_EQ(ran.out, "else at revision 18, for if[1] does not hold\n");
+    EXPECT_EQ(ran.out, "else at revision 18, because if[1] is false\n");
     EXPECT_EQ(ran.err, "");
 }
 
@@ -459,7 +461,7 @@ TEST(Locks, ShowHowManyHoldASemaphoreAndWhoBrokeIt) {
         "holder_count":4,"queue":[],"queue_length":0,"last_release":{"session":"s0","token":5,
         "at":"T0","reason":"forced","author":"ada","comment":"hangs"}})");
     const auto shown = run({"locks", "show", "slots"}, {server.endpoint()}).out;
-    EXPECT_THAT(shown, HasSubstr("\n4 of 5 hold it\nforced by ada: hangs\n"));
+    EXPECT_THAT(shown, HasSubstr("\n4 of 5 permits in use\nforced by ada: hangs\n"));
     EXPECT_EQ(run({"locks", "show", "slots", "-o", "value"}, {server.endpoint()}).out, "7, 8, 9\n");
 
     auto list = answering(R"({"locks":[{"name":"slots","held":true,"limit":5,"holders":[

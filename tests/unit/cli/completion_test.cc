@@ -176,7 +176,7 @@ TEST(Completion, TakesNoSessionForTheOnlyOneWhileThereAreMore) {
     });
 
     EXPECT_EQ(run({"__complete", "fish", "session", "end", "s1"}, {server.endpoint()}).out,
-              "s12\ns1…\tthere are more\n");
+              "s12\ns1…\tmore results not shown\n");
 }
 
 TEST(Completion, HeedsTheEndpointThatIsGivenBefore) {
@@ -245,7 +245,7 @@ TEST(Completion, WorksInFish) {
                                  " $PATH\ncomplete -C '" + line + "'\n");
     };
 
-    EXPECT_EQ(ask("gavel playg"), "playground\tRun a throw-away cluster on loopback\n");
+    EXPECT_EQ(ask("gavel playg"), "playground\tRun a temporary local cluster for testing\n");
     EXPECT_EQ(ask("gavel locks show dep"), "deploy\theld by s1\ndepot\tfree\n");
     EXPECT_THAT(ask("gavel lock deploy -- gavel playg"), HasSubstr("playground"));
 }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "tests/support/alarms.h"
 #include "tests/unit/cli/surveyed.h"
 
 namespace gavel::cli {
@@ -198,8 +199,8 @@ TEST(Diagnosis, CountsNoMoreVotersThanAMemberDoesButKeepsTheQuorum) {
 
 TEST(Diagnosis, BelievesAlarmsOfSilenceWhateverTheListsSay) {
     auto survey = healthy();
-    survey.asked[1].status.alarms = {"member 3 (n3) was never heard from"};
-    survey.asked[2].status.alarms = {"member 2 (n2) was not heard from for 10 s or longer"};
+    survey.asked[1].status.alarms = {make_alarm_about(3, AlarmCode::member_never_connected)};
+    survey.asked[2].status.alarms = {make_alarm_about(2, AlarmCode::member_unreachable)};
 
     EXPECT_THAT(found(survey), testing::Contains("problem members-apart n2, n3"));
     EXPECT_EQ(margin_of(survey).tolerated(), 0);
@@ -208,7 +209,7 @@ TEST(Diagnosis, BelievesAlarmsOfSilenceWhateverTheListsSay) {
 TEST(Diagnosis, ShowsTheAlarmsOfFoundersThatWait) {
     auto survey = healthy();
     for (auto& asked : survey.asked) asked.status.is_founding = true;
-    survey.asked[1].status.alarms = {"its volume is full"};
+    survey.asked[1].status.alarms = {make_alarm(AlarmCode::disk_space_low)};
 
     EXPECT_THAT(found(survey), ElementsAre("problem not-founded n1, n2, n3", "problem alarm n2"));
 }
@@ -220,28 +221,26 @@ TEST(Diagnosis, NamesADamagedLogWhereNobodyLeads) {
         asked.status.role = "follower";
     }
     const std::string on_the_majority = diagnose(survey).front().advice;
-    EXPECT_THAT(on_the_majority, testing::StartsWith("An election takes"));
+    EXPECT_THAT(on_the_majority, testing::StartsWith("A leader election takes"));
 
-    survey.asked[1].status.alarms = {"the log's entry of slot 7 is damaged"};
+    survey.asked[1].status.alarms = {make_alarm(AlarmCode::log_entry_corrupt)};
 
     EXPECT_EQ(found(survey).front(), "problem no-leader");
     EXPECT_THAT(diagnose(survey).front().advice,
-                testing::StartsWith(on_the_majority + " A log is damaged"));
+                testing::StartsWith(on_the_majority + " A log entry is corrupt"));
 }
 
 TEST(Diagnosis, CountsNoVoterThatCannotWrite) {
-    for (const char* alarm :
-         {"the volume of the data directory is full: this member waits for room",
-          "the disk has not finished a write for 10 s or longer",
-          "a fetched snapshot waits for this member's disk",
-          "a file of the data directory was removed: this member takes no more writes"}) {
+    for (const AlarmCode code :
+         {AlarmCode::disk_full, AlarmCode::disk_stalled, AlarmCode::snapshot_waiting_for_disk,
+          AlarmCode::data_file_removed}) {
         auto survey = healthy();
-        survey.asked[2].status.alarms = {alarm};
+        survey.asked[2].status.alarms = {make_alarm(code)};
 
         EXPECT_EQ(margin_of(survey).tolerated(), 0);
         EXPECT_EQ(diagnose(survey).front().code, "no-fault-tolerated");
         EXPECT_EQ(diagnose(survey).front().advice,
-                  "See to the disk of n3 first, as the alarms say.");
+                  "First fix the disk of n3; see the alarms for details.");
 
         lose(survey, 2);
         EXPECT_EQ(diagnose(survey).front().code, "no-quorum");
@@ -254,12 +253,12 @@ TEST(Diagnosis, CountsNoVoterThatHasYetToCatchUp) {
     EXPECT_EQ(margin_of(lags).tolerated(), 1);
     lags.asked[0].members[2].lag = KnownMember::lag_limit + 1;
     auto fetches = healthy();
-    fetches.asked[2].status.alarms = {"fetching a snapshot from member 1"};
+    fetches.asked[2].status.alarms = {make_alarm(AlarmCode::snapshot_fetching)};
 
     for (auto survey : {lags, fetches}) {
         EXPECT_EQ(margin_of(survey).tolerated(), 0);
         EXPECT_EQ(diagnose(survey).front().advice,
-                  "Let n3 catch up, and stop no member meanwhile.");
+                  "Wait for n3 to catch up, and do not stop any member until then.");
 
         lose(survey, 2);
         EXPECT_EQ(diagnose(survey).front().code, "no-quorum");
@@ -269,7 +268,7 @@ TEST(Diagnosis, CountsNoVoterThatHasYetToCatchUp) {
 
 TEST(Diagnosis, BelievesOthersAboutADiskOnlyWhereItsMemberHasNotTold) {
     auto survey = healthy();
-    survey.asked[0].status.alarms = {"member 3 cannot write to its disk"};
+    survey.asked[0].status.alarms = {make_alarm_about(3, AlarmCode::member_disk_unwritable)};
     EXPECT_EQ(margin_of(survey).tolerated(), 1);
 
     survey.asked.pop_back();
@@ -282,7 +281,7 @@ TEST(Diagnosis, BlamesNoNetworkForAMemberThatInstallsASnapshot) {
     survey.asked[2].members[0].last_contact.reset();
     ASSERT_THAT(found(survey), testing::Contains("problem members-apart n1, n3"));
 
-    survey.asked[2].status.alarms = {"installing a snapshot"};
+    survey.asked[2].status.alarms = {make_alarm(AlarmCode::snapshot_installing)};
 
     EXPECT_THAT(found(survey), testing::Not(testing::Contains("problem members-apart n1, n3")));
 }
@@ -324,10 +323,10 @@ TEST(Diagnosis, WarnsOfRecoveryWhileOthersWereNotEvenTried) {
     lose(survey, 2);
     lose(survey, 3);
     survey.asked[0].status.leader = 0;
-    EXPECT_THAT(diagnose(survey)[1].advice, testing::StartsWith("Start members"));
+    EXPECT_THAT(diagnose(survey)[1].advice, testing::StartsWith("Start the members"));
 
     survey.asked[0].members[1].client_address.clear();
-    EXPECT_THAT(diagnose(survey)[1].advice, testing::StartsWith("Ask the other members first"));
+    EXPECT_THAT(diagnose(survey)[1].advice, testing::StartsWith("Check the other members first"));
 }
 
 TEST(Diagnosis, CannotTellAtOnceWhetherAMemberHasEnded) {
@@ -406,12 +405,12 @@ TEST(Diagnosis, TellsTheNextStepOfAnUpgrade) {
     EXPECT_THAT(found(survey), ElementsAre("note upgrade-next n2, n3"));
     for (auto& asked : survey.asked) {
         asked.status.newest_level = 2;
-        asked.status.alarms = {"all members know format level 2: run gavel upgrade"};
+        asked.status.alarms = {make_alarm(AlarmCode::upgrade_available)};
     }
     EXPECT_THAT(found(survey), ElementsAre("warning not-compared n2, n3"));
     for (auto& asked : survey.asked) asked.status.compared = 90;
     EXPECT_THAT(found(survey), ElementsAre("warning upgrade-due"));
-    survey.asked[0].status.alarms = {"the state differs from that of member 2 at slot 90"};
+    survey.asked[0].status.alarms = {make_alarm_about(2, AlarmCode::state_diverged)};
     EXPECT_THAT(found(survey), testing::Contains("warning not-compared"));
     for (auto& asked : survey.asked) asked.status.alarms.clear();
     survey.asked[1].status.level = 2;
@@ -425,7 +424,7 @@ TEST(Diagnosis, DoesNotTakeAMemberThatItCannotAskForOneThatTheUpgradeWaitsFor) {
     const auto findings = diagnose(survey);
     const auto next = std::ranges::find(findings, "upgrade-next", &Finding::code);
     ASSERT_NE(next, findings.end());
-    EXPECT_THAT(next->what, testing::HasSubstr("could not be asked"));
+    EXPECT_THAT(next->what, testing::HasSubstr("could not be queried"));
 }
 
 TEST(Diagnosis, AdvisesNoRiseWhileAMemberThatIsAwayMayBeOld) {
@@ -444,7 +443,7 @@ TEST(Diagnosis, SeesWhatFillsAndWhatRaisesAlarms) {
     auto survey = healthy();
     survey.asked[0].status.log_bytes = 13ULL << 30;
     survey.asked[1].status.state_bytes = 9ULL << 30;
-    survey.asked[2].status.alarms = {"member 9 was never heard from"};
+    survey.asked[2].status.alarms = {make_alarm_about(9, AlarmCode::member_never_connected)};
     survey.asked[2].status.ready = false;
     survey.asked[0].status.key_bytes = 4ULL << 30;
     EXPECT_THAT(found(survey), ElementsAre("problem log-filling n1", "problem keys-filling",
@@ -453,7 +452,7 @@ TEST(Diagnosis, SeesWhatFillsAndWhatRaisesAlarms) {
     EXPECT_THAT(diagnose(survey)[0].what, HasSubstr("13.0 GiB of 16.0 GiB"));
 
     auto full = healthy();
-    for (auto& asked : full.asked) asked.status.alarms = {"the quota is nearly used up"};
+    for (auto& asked : full.asked) asked.status.alarms = {make_alarm(AlarmCode::quota_usage)};
     EXPECT_THAT(found(full), ElementsAre("problem alarm n1, n2, n3")) << "told by all, shown once";
 
     survey.asked[0].status = healthy().asked[0].status;
@@ -486,6 +485,19 @@ TEST(Diagnosis, NamesTheEndpointsThatAreMissing) {
     for (auto& asked : survey.asked) asked.members[2].client_address = "http://127.0.0.1:7400";
     EXPECT_THAT(found(survey),
                 ElementsAre("warning advertises-loopback n3", "note endpoints-incomplete n2, n3"));
+}
+
+TEST(Diagnosis, FindsAPlaintextAdvertisedAddressWhateverTheCaseOfItsScheme) {
+    for (const std::string scheme : {"http", "HTTP", "https", "HTTPS"}) {
+        auto survey = healthy(1);
+        survey.asked[0].status.clients.mode = "require";
+        survey.asked[0].members[0].client_address = scheme + "://10.0.0.1:7400";
+
+        const auto findings = found(survey);
+
+        EXPECT_EQ(std::ranges::count(findings, "warning tls-next n1"), scheme.size() == 4 ? 1 : 0)
+            << scheme;
+    }
 }
 
 TEST(Diagnosis, TellsOfChangesUnderWay) {

@@ -93,9 +93,9 @@ TEST(Doctor, SaysWhatIsWrongAndWhatToDoAboutIt) {
 
     EXPECT_EQ(ran.code, 1);
     EXPECT_THAT(ran.out, HasSubstr("problem: n3: unreachable: " + gone.url()));
-    EXPECT_THAT(ran.out, HasSubstr("\n    Start it, or mend the network to it."));
+    EXPECT_THAT(ran.out, HasSubstr("\n    Start the member, or check the network to it."));
     EXPECT_THAT(ran.out,
-                HasSubstr("\nnot healthy: 3 members, n1 leads, 0 of 3 voters may be lost"));
+                HasSubstr("\nnot healthy: 3 members, n1 is the leader, 0 of 3 voters can fail"));
     EXPECT_EQ(run({"doctor", "-o", "value"}, all).out, "no-fault-tolerated\nmember-unreachable\n");
 }
 
@@ -109,7 +109,7 @@ TEST(Doctor, GivesNoMarginWithoutAQuorum) {
     });
 
     EXPECT_THAT(run({"doctor"}, {one.endpoint()}).out,
-                HasSubstr("\nnot healthy: 3 members, n1 leads, no quorum\n"));
+                HasSubstr("\nnot healthy: 3 members, n1 is the leader, quorum lost\n"));
 }
 
 TEST(Doctor, IsContentWithAHealthyCluster) {
@@ -121,7 +121,7 @@ TEST(Doctor, IsContentWithAHealthyCluster) {
     const auto ran = run({"doctor"}, all);
 
     EXPECT_EQ(ran.code, exit_success) << ran.out;
-    EXPECT_EQ(ran.out, "healthy: 3 members, n1 leads, 1 of 3 voters may be lost\n");
+    EXPECT_EQ(ran.out, "healthy: 3 members, n1 is the leader, 1 of 3 voters can fail\n");
     EXPECT_EQ(run({"doctor", "-o", "value"}, all).out, "healthy\n");
     EXPECT_THAT(run({"doctor", "-o", "jsonl"}, all).out, StartsWith("{\"alive\":3,"));
 }
@@ -133,7 +133,7 @@ TEST(Doctor, SaysThatNobodyAnswers) {
 
     EXPECT_EQ(ran.code, exit_error);
     EXPECT_THAT(ran.err, HasSubstr("unreachable"));
-    EXPECT_THAT(ran.err, HasSubstr("no member of a Gavel cluster"));
+    EXPECT_THAT(ran.err, HasSubstr("not a Gavel member"));
     EXPECT_EQ(ran.out, "");
 }
 

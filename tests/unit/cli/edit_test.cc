@@ -124,7 +124,7 @@ TEST_F(Edit, PutsNothingWhenNothingWasChanged) {
 
     EXPECT_EQ(ran.code, exit_success);
     EXPECT_EQ(ran.out, "");
-    EXPECT_EQ(ran.err, "gavel: nothing was changed\n");
+    EXPECT_EQ(ran.err, "gavel: no changes\n");
     EXPECT_TRUE(server.requests("PUT ").empty());
     EXPECT_EQ(files(), 0U);
 }
@@ -153,7 +153,7 @@ TEST_F(Edit, KeepsTheFileAndSaysWhereWhenSomebodyElseChangedTheKey) {
     EXPECT_EQ(ran.code, exit_error);
     EXPECT_THAT(ran.err, HasSubstr("precondition-failed"));
     EXPECT_THAT(ran.err, HasSubstr("(request r-1)"));
-    EXPECT_THAT(ran.err, HasSubstr("is kept in " + folder_));
+    EXPECT_THAT(ran.err, HasSubstr("are saved in " + folder_));
     EXPECT_EQ(kept(), "new");
 }
 
@@ -164,7 +164,7 @@ TEST_F(Edit, LetsNoJsonPassThatIsNone) {
     const auto ran = run({"edit", "a"}, {server.endpoint()});
 
     EXPECT_EQ(ran.code, exit_error);
-    EXPECT_THAT(ran.err, HasSubstr("line 2 is not JSON; nothing was put"));
+    EXPECT_THAT(ran.err, HasSubstr("line 2 is not valid JSON; the key was not changed"));
     EXPECT_TRUE(server.requests("PUT ").empty());
     EXPECT_EQ(kept(), "{\n\"a\": ,\n}");
 }
@@ -174,7 +174,7 @@ TEST_F(Edit, PutsNothingWhenTheEditorFails) {
     editor("sh -c 'echo new >\"$0\"; exit 3'");
     const auto failed = run({"edit", "a"}, {server.endpoint()});
     EXPECT_EQ(failed.code, exit_error);
-    EXPECT_THAT(failed.err, HasSubstr("exit code 3; nothing was put"));
+    EXPECT_THAT(failed.err, HasSubstr("exited with code 3; the key was not changed"));
     EXPECT_EQ(kept(), "new\n") << "work is not thrown away";
 
     editor("false");
@@ -191,14 +191,14 @@ TEST_F(Edit, KeepsTheFileWhenWhatTheEditorLeftCannotBeRead) {
     const auto ran = run({"edit", "a"}, {server.endpoint()});
     EXPECT_EQ(ran.code, exit_error);
     EXPECT_THAT(ran.err, HasSubstr("cannot read " + folder_));
-    EXPECT_THAT(ran.err, HasSubstr("is kept in " + folder_));
+    EXPECT_THAT(ran.err, HasSubstr("are saved in " + folder_));
     EXPECT_EQ(kept().size(), 17'000'000U);
     EXPECT_TRUE(server.requests("PUT ").empty());
 
     fs::remove_all(folder_);
     fs::create_directories(folder_);
     editor("sh -c 'rm \"$0\"'");
-    EXPECT_THAT(run({"edit", "a"}, {server.endpoint()}).err, Not(HasSubstr("is kept")));
+    EXPECT_THAT(run({"edit", "a"}, {server.endpoint()}).err, Not(HasSubstr("are saved")));
     EXPECT_EQ(files(), 0U) << "of what is not there nothing is left";
 }
 
@@ -207,7 +207,7 @@ TEST_F(Edit, PutsTheSameValueWithAnotherContentType) {
     editor("true");
 
     EXPECT_EQ(run({"edit", "a", "--content-type", "text/plain"}, {server.endpoint()}).err,
-              "gavel: nothing was changed\n");
+              "gavel: no changes\n");
     const auto ran = run({"edit", "a", "--content-type", "application/json"}, {server.endpoint()});
 
     EXPECT_EQ(ran.out, "put a: revision 8, version 2\n");
@@ -318,10 +318,10 @@ TEST(ContentType, IsJsonByItsName) {
 
 TEST(ContentType, NamesTheLineThatIsNotJson) {
     EXPECT_EQ(json_complaint("[1,\n2]"), "");
-    EXPECT_EQ(json_complaint("[1,\n2,\n}"), "line 3 is not JSON");
-    EXPECT_EQ(json_complaint(""), "line 1 is not JSON");
+    EXPECT_EQ(json_complaint("[1,\n2,\n}"), "line 3 is not valid JSON");
+    EXPECT_EQ(json_complaint(""), "line 1 is not valid JSON");
     EXPECT_EQ(json_complaint("[1e400]"), "");
-    EXPECT_EQ(json_complaint("[1e400,\n}"), "line 2 is not JSON");
+    EXPECT_EQ(json_complaint("[1e400,\n}"), "line 2 is not valid JSON");
 }
 
 }  // namespace

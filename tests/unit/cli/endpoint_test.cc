@@ -17,6 +17,12 @@ TEST(Endpoint, IsReadWithAndWithoutSchemeAndPort) {
     EXPECT_EQ(parse_endpoint("http://[::1]:9")->url(), "http://[::1]:9");
 }
 
+TEST(Endpoint, HasACaseInsensitiveScheme) {
+    EXPECT_EQ(parse_endpoint("HTTP://a:1", true)->url(), "http://a:1");
+    EXPECT_EQ(parse_endpoint("Https://a:1")->url(), "https://a:1");
+    EXPECT_EQ(parse_endpoint("UNIX:/Run/a")->url(), "unix:/Run/a");
+}
+
 TEST(Endpoint, IsASocketByItsAbsolutePath) {
     for (const char* text : {"unix:/run/a", "unix:///run/a", "unix:////run/a"}) {
         EXPECT_EQ(parse_endpoint(text, true)->url(), "unix:/run/a");

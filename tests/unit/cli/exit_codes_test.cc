@@ -44,7 +44,8 @@ TEST(ExitCodes, DoNotTakeAnotherServerForAMissingKey) {
     const auto ran = run({"--exit-codes=distinct", "get", "a"}, {server.endpoint()});
 
     EXPECT_EQ(ran.code, exit_unavailable);
-    EXPECT_THAT(ran.err, HasSubstr(server.endpoint().url() + ": a web server answers there"));
+    EXPECT_THAT(ran.err, HasSubstr(server.endpoint().url() +
+                                   ": the server at this address is not a Gavel member"));
 }
 
 TEST(ExitCodes, TellOfAWriteThatMayHaveBeenDone) {

@@ -198,7 +198,8 @@ TEST(Formats, MarkTheBeginningOfAnErrorWhereMessagesGoToATerminal) {
     };
 
     EXPECT_THAT(said(true, false, {"ls"}), testing::StartsWith("\x1b[1;31mgavel:\x1b[0m unreach"));
-    EXPECT_THAT(said(true, false, {"lss"}), testing::StartsWith("\x1b[1;31mgavel:\x1b[0m there"));
+    EXPECT_THAT(said(true, false, {"lss"}),
+                testing::StartsWith("\x1b[1;31mgavel:\x1b[0m unknown command"));
     for (const auto* wrong : {"ls", "lss"}) {
         EXPECT_THAT(said(true, true, {wrong}), testing::StartsWith("gavel: "));
         EXPECT_THAT(said(false, false, {wrong}), testing::StartsWith("gavel: "));

@@ -113,10 +113,10 @@ TEST(Arguments, ThatAreNoUtf8AreNotSentAsOtherText) {
     for (const auto& command : commands) {
         const auto ran = run(command, {server.endpoint()});
         EXPECT_EQ(ran.code, exit_error);
-        EXPECT_EQ(ran.err, "gavel: bad-text: 'k\\xff' is not UTF-8\n");
+        EXPECT_EQ(ran.err, "gavel: bad-text: 'k\\xff' is not valid UTF-8\n");
     }
     EXPECT_THAT(run({"rm", "a", "--reason", "\xff"}, {server.endpoint()}).err,
-                HasSubstr("it is not UTF-8"));
+                HasSubstr("must be valid UTF-8"));
     EXPECT_TRUE(server.requests().empty());
 }
 
@@ -165,7 +165,7 @@ TEST(Rollback, SaysWhenThereIsMoreThanItShows) {
         "deleted":2000,"changes":[{"key":"app/a","kind":"put"}]})");
 
     EXPECT_EQ(run({"rollback", "app/", "--to", "30", "--dry-run"}, {server.endpoint()}).err,
-              "gavel: these are the first 1 of 2001 changes\n");
+              "gavel: showing the first 1 of 2001 changes\n");
 }
 
 TEST(Author, IsWhoRunsTheToolUnlessNamed) {

@@ -28,9 +28,9 @@ TEST(Jeopardy, BeginsAtHalfOfTheTtlAndSaysWhatWillComeOfIt) {
     EXPECT_EQ(of_lock.look(endangered_lease, "", after_start(4999)), std::nullopt);
     EXPECT_EQ(of_lock.next_look(endangered_lease), after_start(5000));
     EXPECT_THAT(of_lock.look(endangered_lease, "", after_start(5000)),
-                Optional(Eq("deploy is in jeopardy: no keep-alive of session s7 was confirmed for "
-                            "5.0s; in 2.5s it counts as lost, and the command is sent TERM, and "
-                            "KILL 1.5s after it")));
+                Optional(Eq("deploy is at risk: no keep-alive for session s7 has been confirmed "
+                            "for 5.0s; in 2.5s the lock will be considered lost and the command "
+                            "will be sent SIGTERM, then SIGKILL 1.5s later")));
 }
 
 TEST(Jeopardy, IsToldOnce) {
@@ -47,8 +47,9 @@ TEST(Jeopardy, IsOverWithTheNextConfirmationAndMayBeginAnew) {
     of_lock.look(endangered_lease, "", after_start(5000));
     const Lease renewed = confirmed_at(6000);
 
-    EXPECT_THAT(of_lock.look(renewed, "", after_start(6100)),
-                Optional(Eq("deploy is safe again: a keep-alive of session s7 was confirmed")));
+    EXPECT_THAT(
+        of_lock.look(renewed, "", after_start(6100)),
+        Optional(Eq("deploy is no longer at risk: a keep-alive for session s7 was confirmed")));
     EXPECT_EQ(of_lock.look(renewed, "", after_start(6200)), std::nullopt);
     EXPECT_EQ(of_lock.next_look(renewed), after_start(11'000));
     EXPECT_NE(of_lock.look(renewed, "", after_start(11'000)), std::nullopt);
@@ -65,16 +66,18 @@ TEST(Jeopardy, GoesOnAfterAConfirmationThatCameTooLate) {
 
 TEST(Jeopardy, PromisesNoMoreTimeThanThereIsWhenItIsNoticedLate) {
     EXPECT_THAT(jeopardy().look(endangered_lease, "", after_start(7199)),
-                Optional(testing::HasSubstr("for 7.1s; in 0.3s it counts as lost")));
+                Optional(testing::HasSubstr("for 7.1s; in 0.3s the lock will be considered lost")));
 }
 
 TEST(Jeopardy, SaysWhatOtherEndsThereAreAndWhatTheLastKeepAliveMetWith) {
     EXPECT_THAT(jeopardy(OnLost::kill).look(endangered_lease, "", after_start(5000)),
-                Optional(EndsWith("in 4.0s it counts as lost, and the command is killed")));
-    EXPECT_THAT(jeopardy(OnLost::none)
-                    .look(endangered_lease, "timed-out: a (request r)", after_start(5000)),
-                Optional(EndsWith("in 4.0s it counts as lost, and the command is left to go on "
-                                  "without it; the last one: timed-out: a (request r)")));
+                Optional(EndsWith(
+                    "in 4.0s the lock will be considered lost and the command will be killed")));
+    EXPECT_THAT(
+        jeopardy(OnLost::none)
+            .look(endangered_lease, "timed-out: a (request r)", after_start(5000)),
+        Optional(EndsWith("in 4.0s the lock will be considered lost and the command will be left "
+                          "running without the lock; last error: timed-out: a (request r)")));
 }
 
 }  // namespace

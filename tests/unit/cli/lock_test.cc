@@ -233,7 +233,7 @@ TEST_F(Lock, WithNoWaitSaysWhyWhenNobodyHoldsIt) {
     const auto ran = lock({member.endpoint()}, "exit 0", {"--no-wait"});
 
     EXPECT_EQ(ran.code, exit_busy);
-    EXPECT_EQ(ran.err, "gavel: deploy is not to be had: it is so\n");
+    EXPECT_EQ(ran.err, "gavel: deploy is not available: it is so\n");
     EXPECT_THAT(member.requests("GET "), testing::IsEmpty());
 }
 
@@ -367,7 +367,7 @@ TEST_F(Lock, TimesOutAlikeWhenThereIsNoSessionToWaitWith) {
     EXPECT_EQ(told.code, exit_timed_out);
     EXPECT_EQ(told.err, "gavel: timed out after 200ms waiting for deploy: it is so\n");
     EXPECT_EQ(untold.code, exit_timed_out);
-    EXPECT_EQ(untold.err, "gavel: timed out after 200ms waiting for deploy: no member answered\n");
+    EXPECT_EQ(untold.err, "gavel: timed out after 200ms waiting for deploy: no member responded\n");
 }
 
 TEST_F(Lock, GivesNoRefusalOfAnotherServerAsTheReasonOfATimeout) {
@@ -380,7 +380,7 @@ TEST_F(Lock, GivesNoRefusalOfAnotherServerAsTheReasonOfATimeout) {
     const auto ran =
         lock({member.endpoint(), test::closed_endpoint()}, "exit 0", {"--timeout", "200ms"});
 
-    EXPECT_EQ(ran.err, "gavel: timed out after 200ms waiting for deploy: no member answered\n");
+    EXPECT_EQ(ran.err, "gavel: timed out after 200ms waiting for deploy: no member responded\n");
 }
 
 TEST_F(Lock, DoesNotTakeAnotherServers404ForTheEndOfItsSession) {
@@ -532,9 +532,9 @@ private:
 TEST_F(Lock, TellsWhenItIsInJeopardyAndWhenItIsSafeAgain) {
     std::atomic<bool> is_in_jeopardy = false;
     Listener listener([&](const std::string& text) {
-        if (text.find("jeopardy") != std::string::npos) is_in_jeopardy = true;
+        if (text.find("is at risk") != std::string::npos) is_in_jeopardy = true;
         // Only now: a command that ends before the confirmation arrives leaves nothing to tell.
-        if (text.find("safe again") != std::string::npos) say();
+        if (text.find("no longer at risk") != std::string::npos) say();
     });
     FakeMember member([&](const FakeRequest& request) -> std::optional<FakeReply> {
         if (is_keepalive(request) && !is_in_jeopardy) return FakeReply{.hang_up = true};
@@ -552,10 +552,11 @@ TEST_F(Lock, TellsWhenItIsInJeopardyAndWhenItIsSafeAgain) {
     EXPECT_THAT(
         listener.str(),
         testing::MatchesRegex(
-            "gavel: deploy is in jeopardy: no keep-alive of session s1 was confirmed for "
-            "3\\.[0-9]s; in 1\\.[0-9]s it counts as lost, and the command is sent TERM, and "
-            "KILL 0\\.9s after it; the last one: unreachable: .*\n"
-            "gavel: deploy is safe again: a keep-alive of session s1 was confirmed\n"));
+            "gavel: deploy is at risk: no keep-alive for session s1 has been confirmed for "
+            "3\\.[0-9]s; in 1\\.[0-9]s the lock will be considered lost and the command will be "
+            "sent SIGTERM, then "
+            "SIGKILL 0\\.9s later; last error: unreachable: .*\n"
+            "gavel: deploy is no longer at risk: a keep-alive for session s1 was confirmed\n"));
 }
 
 std::optional<FakeReply> without_session(const FakeRequest& request) {
@@ -574,7 +575,7 @@ TEST_F(Lock, EndsTheCommandWhenItsSessionHasEnded) {
 
     EXPECT_EQ(ran.code, exit_lock_lost);
     EXPECT_EQ(said(), "term\n");
-    EXPECT_THAT(ran.err, HasSubstr("lock lost: the session has ended"));
+    EXPECT_THAT(ran.err, HasSubstr("lock lost: the session expired or was closed"));
 }
 
 TEST_F(Lock, KillsACommandThatDoesNotHeedTerm) {
@@ -726,7 +727,7 @@ TEST_F(Lock, WithNoneLetsTheCommandGoOnAndSaysSoInTheEnd) {
 
     EXPECT_EQ(ran.code, exit_lock_lost);
     EXPECT_EQ(said(), "done\n");
-    EXPECT_THAT(ran.err, HasSubstr("the command goes on without it"));
+    EXPECT_THAT(ran.err, HasSubstr("the command is still running without the lock"));
 }
 
 TEST_F(Lock, FailsWhenNobodyListens) {

@@ -37,9 +37,9 @@ TEST(Member, ListsWhoIsAndWhoWillBe) {
     const auto ran = run({"member", "ls"}, {server.endpoint()});
 
     EXPECT_THAT(ran.out, HasSubstr("2       n2    voter, leader"));
-    EXPECT_THAT(ran.out, HasSubstr("7       n4    learner, to vote"));
-    EXPECT_THAT(ran.out, HasSubstr("\nepoch 4 governs from slot 1900 on: voters 1, 2; learners 7\n"
-                                   "epoch 5 governs from slot 1950 on: voters 1\n"));
+    EXPECT_THAT(ran.out, HasSubstr("7       n4    learner, promotion pending"));
+    EXPECT_THAT(ran.out, HasSubstr("\nepoch 4 takes effect at slot 1900: voters 1, 2; learners 7\n"
+                                   "epoch 5 takes effect at slot 1950: voters 1\n"));
     EXPECT_EQ(run({"member", "ls", "-o", "value"}, {server.endpoint()}).out, "n1\nn2\nn4\n");
 }
 
@@ -51,7 +51,7 @@ TEST(Member, IsAddedAsALearnerOrToVote) {
                           "--client-address", "http://db5:7400"},
                          {server.endpoint()});
 
-    EXPECT_EQ(ran.out, "added member 8 (n5): learner, to vote, from slot 1900 on\n");
+    EXPECT_EQ(ran.out, "added member 8 (n5): learner, promotion pending, effective at slot 1900\n");
     const auto request = server.requests()[0];
     EXPECT_EQ(request.method + ' ' + request.target, "POST /v1/members");
     EXPECT_EQ(request.body, R"({"client_address":"http://db5:7400","name":"n5",)"
@@ -68,11 +68,11 @@ TEST(Member, IsNamedByIdOrName) {
     auto server = cluster(changed);
 
     EXPECT_EQ(run({"member", "rm", "n4"}, {server.endpoint()}).out,
-              "removed member 7 (n4): epoch 4 governs\n");
+              "removed member 7 (n4): epoch 4 is in effect\n");
     EXPECT_EQ(run({"member", "promote", "7", "--epoch", "3"}, {server.endpoint()}).out,
-              "promoted member 7 (n4): epoch 4 governs\n");
+              "promoted member 7 (n4): epoch 4 is in effect\n");
     EXPECT_EQ(run({"member", "demote", "n2", "--force"}, {server.endpoint()}).out,
-              "demoted member 2 (n2): epoch 4 governs\n");
+              "demoted member 2 (n2): epoch 4 is in effect\n");
     EXPECT_EQ(run({"-o", "value", "member", "rm", "9"}, {server.endpoint()}).out, "4\n");
 
     EXPECT_EQ(server.requests("DELETE ")[0].target, "/v1/members/7");
@@ -84,14 +84,14 @@ TEST(Member, IsNamedByIdOrName) {
 
     const auto nobody = run({"member", "rm", "n9"}, {server.endpoint()});
     EXPECT_EQ(nobody.code, exit_error);
-    EXPECT_EQ(nobody.err, "gavel: member-not-found: no member is called n9\n");
+    EXPECT_EQ(nobody.err, "gavel: member-not-found: no member is named n9\n");
 }
 
 TEST(Member, IsOneOfTheVotersThatReplaceTheOthers) {
     auto server = cluster(changed);
 
     EXPECT_EQ(run({"member", "replace", "1,n4"}, {server.endpoint()}).out,
-              "made 1, 7 the voters: epoch 4 governs\n");
+              "set the voters to 1, 7: epoch 4 is in effect\n");
 
     EXPECT_EQ(server.requests("PUT ")[0].target, "/v1/members");
     EXPECT_EQ(server.requests("PUT ")[0].body, R"({"voters":[1,7]})");
@@ -116,7 +116,7 @@ TEST(Member, IsNotCalledRemovedWhileAnotherHasItsName) {
     const auto ran = run({"member", "rm", "n4"}, {server.endpoint()});
 
     EXPECT_EQ(ran.code, exit_error);
-    EXPECT_THAT(ran.err, HasSubstr("member 8 (n4) has that name now"));
+    EXPECT_THAT(ran.err, HasSubstr("member 8 (n4) now has the same name"));
 }
 
 TEST(Member, GetsTheServersRefusalInOneLine) {
@@ -146,15 +146,15 @@ TEST(Member, HasItsChangePlannedOnADryRun) {
     const auto ran = run({"member", "rm", "n1", "--dry-run"}, {server.endpoint()});
 
     EXPECT_EQ(ran.out,
-              "unsafe: epoch 4, from slot 1900 on at the earliest\n"
+              "unsafe: epoch 4, effective at slot 1900 at the earliest\n"
               "\n"
               "        VOTERS  LIVE  QUORUM  FAULTS TOLERATED\n"
               "before  1, 2    1     2       0\n"
               "after   2       0     1       0\n"
               "\n"
-              "MEMBER  NAME  ROLE              REACHABLE  CAUGHT UP  LAG   LAST CONTACT\n"
-              "2       n2    voter             yes        no         9000  90ms\n"
-              "new     n5    learner, to vote  no         no\n"
+              "MEMBER  NAME  ROLE                        REACHABLE  CAUGHT UP  LAG   LAST CONTACT\n"
+              "2       n2    voter                       yes        no         9000  90ms\n"
+              "new     n5    learner, promotion pending  no         no\n"
               "\n"
               "unsafe: of 1 voter only 0 would be (no-live-majority)\n");
     EXPECT_EQ(ran.code, exit_error) << "for scripts";
@@ -186,8 +186,9 @@ TEST(Member, SaysByTheExitCodeWhetherItWouldBeDone) {
 TEST(Leader, IsTransferredToWhoIsNamedOrToAnother) {
     auto server = cluster(R"({"leader_id":1,"ballot":131073})");
 
-    EXPECT_EQ(run({"leader", "transfer", "n1"}, {server.endpoint()}).out, "member 1 (n1) leads\n");
-    EXPECT_EQ(run({"leader", "transfer"}, {server.endpoint()}).out, "member 1 leads\n");
+    EXPECT_EQ(run({"leader", "transfer", "n1"}, {server.endpoint()}).out,
+              "member 1 (n1) is now the leader\n");
+    EXPECT_EQ(run({"leader", "transfer"}, {server.endpoint()}).out, "member 1 is now the leader\n");
     EXPECT_EQ(run({"-o", "value", "leader", "transfer", "1", "--force"}, {server.endpoint()}).out,
               "1\n");
 
@@ -201,9 +202,9 @@ TEST(Leader, IsTransferredToWhoIsNamedOrToAnother) {
 TEST(Leader, IsNotTransferredToNobody) {
     auto server = cluster("{}");
     EXPECT_EQ(run({"leader", "transfer", "n9"}, {server.endpoint()}).err,
-              "gavel: member-not-found: no member is called n9\n");
+              "gavel: member-not-found: no member is named n9\n");
     EXPECT_EQ(run({"leader", "transfer", "70000"}, {server.endpoint()}).err,
-              "gavel: member-not-found: no member is 70000\n");
+              "gavel: member-not-found: no member has the ID 70000\n");
     EXPECT_EQ(run({"leader", "transfer", ""}, {server.endpoint()}).code, exit_usage);
     EXPECT_EQ(run({"leader"}, {server.endpoint()}).code, exit_usage);
     EXPECT_TRUE(server.requests("POST ").empty());

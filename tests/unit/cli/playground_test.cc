@@ -70,7 +70,7 @@ TEST(Playground, SaysWhenAMemberDies) {
 
     EXPECT_EQ(run_playground(context, gaveld, 1), exit_error);
 
-    EXPECT_THAT(err.str(), HasSubstr("exited with 3; its last words: the disk is full"));
+    EXPECT_THAT(err.str(), HasSubstr("exited with code 3; last log line: the disk is full"));
     EXPECT_EQ(out.str(), "");
 }
 

@@ -2,6 +2,7 @@
 
 #include "cli/restart/obstacles.h"
 #include "cli/restart/restart_diagnosis.h"
+#include "tests/support/alarms.h"
 #include "tests/unit/cli/surveyed.h"
 
 namespace gavel::cli {
@@ -33,7 +34,7 @@ TEST(ObstaclesToStop, CountNoComparisonFromBeforeTheTurn) {
     view.members[2].compared = 99;
 
     EXPECT_THAT(obstacles_to_stop(view, 1, 100),
-                ElementsAre("n3 has not yet been found to have the same state"));
+                ElementsAre("n3 has not had its state verified yet"));
 }
 
 TEST(ObstaclesToStop, AwaitNoComparisonWithAProgramOfLevel1) {
@@ -48,20 +49,20 @@ TEST(ObstaclesToStop, NameEachVoterThatIsNotWell) {
     Asked view = compared_view(5);
     view.members[1].last_contact = std::chrono::seconds(3);
     view.members[2].lag = KnownMember::lag_limit + 1;
-    view.status.alarms = {"member 4 cannot write to its disk",
-                          "the state differs from that of member 5 at slot 7"};
+    view.status.alarms = {make_alarm_about(4, AlarmCode::member_disk_unwritable),
+                          make_alarm_about(5, AlarmCode::state_diverged)};
     view.status.ready = false;
     view.has_pending = true;
 
-    EXPECT_THAT(
-        obstacles_to_stop(view, 1, 100),
-        ElementsAre("n2 is not heard from", "n3 has not caught up", "n4 cannot write to its disk",
-                    "n5 has another state", "n1 is not ready", "the members are changing"));
+    EXPECT_THAT(obstacles_to_stop(view, 1, 100),
+                ElementsAre("n2 is unreachable", "n3 has not caught up",
+                            "n4 cannot write to its disk", "n5 has a diverged state",
+                            "n1 is not ready", "a membership change is in progress"));
 }
 
 TEST(ObstaclesToStop, NameTheDiskOfTheMemberThatWasAskedUnlessThatOneStops) {
     Asked view = compared_view();
-    view.status.alarms = {"the disk has not finished a write for 10 s or longer"};
+    view.status.alarms = {make_alarm(AlarmCode::disk_stalled)};
 
     EXPECT_THAT(obstacles_to_stop(view, 2, 100), ElementsAre("n1 cannot write to its disk"));
     EXPECT_THAT(obstacles_to_stop(view, 1, 100), IsEmpty());
@@ -71,7 +72,7 @@ TEST(ObstaclesToStop, IncludeABrokenLinkOnlyForAThirdVoter) {
     Asked view = compared_view();
     view.members[2].unheard_by = {2};
 
-    EXPECT_THAT(obstacles_to_stop(view, 1, 100), ElementsAre("n2 does not hear n3"));
+    EXPECT_THAT(obstacles_to_stop(view, 1, 100), ElementsAre("n2 cannot reach n3"));
     EXPECT_THAT(obstacles_to_stop(view, 2, 100), IsEmpty());
     EXPECT_THAT(obstacles_to_stop(view, 3, 100), IsEmpty());
     view.members[0].voter = false;
@@ -79,7 +80,7 @@ TEST(ObstaclesToStop, IncludeABrokenLinkOnlyForAThirdVoter) {
 }
 
 TEST(ObstaclesToStayAway, IncludeTheLackOfAMajorityWithoutTheMember) {
-    const auto lack = ElementsAre("there is no majority without n1");
+    const auto lack = ElementsAre("there is no quorum without n1");
 
     EXPECT_THAT(obstacles_to_stay_away(compared_view(1), 100), lack);
     EXPECT_THAT(obstacles_to_stay_away(compared_view(2), 100), lack);

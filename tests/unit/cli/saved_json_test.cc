@@ -31,9 +31,9 @@ TEST(SavedJson, IsTheSameTextInEachEncoding) {
 }
 
 TEST(SavedJson, IsRefusedWithTheCauseAndItsPlace) {
-    EXPECT_EQ(saved("{\r\n \"ä\": 1,\r\n \"ö\": }"), "is not JSON at line 3, column 7");
-    EXPECT_EQ(saved("[\n\"\xE4\"]"), "is not UTF-8 at line 2, column 2: save it as UTF-8");
-    EXPECT_EQ(saved("\xFF\xFE\"\0\x3D\xD8"sv), "is neither UTF-8 nor UTF-16: save it as UTF-8");
+    EXPECT_EQ(saved("{\r\n \"ä\": 1,\r\n \"ö\": }"), "is not valid JSON at line 3, column 7");
+    EXPECT_EQ(saved("[\n\"\xE4\"]"), "is not valid UTF-8 at line 2, column 2; save it as UTF-8");
+    EXPECT_EQ(saved("\xFF\xFE\"\0\x3D\xD8"sv), "is neither UTF-8 nor UTF-16; save it as UTF-8");
 }
 
 }  // namespace

@@ -81,14 +81,14 @@ TEST(SchemaCommand, ChecksAFileOrTheOneThatIsSet) {
               "KEY    AT  REASON\n"
               "app/a  /p  is not x\n"
               "app/a      is bad\n");
-    EXPECT_THAT(bad.err, HasSubstr("more keys"));
+    EXPECT_THAT(bad.err, HasSubstr("not all keys were checked"));
     EXPECT_EQ(body, "{}");
     EXPECT_EQ(run({"-o", "value", "schema", "check", "app/"}, {server.endpoint()}).out, "app/a\n");
 
     fits = true;
     const auto good = run({"schema", "check", "app/"}, {server.endpoint()});
     EXPECT_EQ(good.code, exit_success);
-    EXPECT_EQ(good.out, "5 keys fit\n");
+    EXPECT_EQ(good.out, "5 keys match the schema\n");
     EXPECT_EQ(body, R"({"set":true})");
 }
 
@@ -101,7 +101,7 @@ TEST(SchemaCommand, DoesNotPassKeysThatWereNotLookedAt) {
         run({"schema", "check", "app/", ScratchFile("{}").path()}, {server.endpoint()});
 
     EXPECT_EQ(ran.code, exit_error);
-    EXPECT_THAT(ran.err, HasSubstr("more keys"));
+    EXPECT_THAT(ran.err, HasSubstr("not all keys were checked"));
 }
 
 }  // namespace

@@ -59,8 +59,10 @@ TEST(Target, AnEndpointNeedsNoSoundFile) {
 }
 
 TEST(Target, AnUnknownNameListsTheKnownOnes) {
-    EXPECT_THAT(chosen_by(two_clusters, {.cluster = "Prod"}), HasSubstr("; it has lab, prod"));
-    EXPECT_THAT(find_destination({.cluster = "a"}, {}, {}).error().text, HasSubstr("needs HOME"));
+    EXPECT_THAT(chosen_by(two_clusters, {.cluster = "Prod"}),
+                HasSubstr("; defined clusters: lab, prod"));
+    EXPECT_THAT(find_destination({.cluster = "a"}, {}, {}).error().text,
+                HasSubstr("HOME or XDG_CONFIG_HOME must be set"));
 }
 
 TEST(Target, TheWorkingDirectoryChoosesNoFile) {
@@ -90,24 +92,24 @@ TEST(NamedClusters, AreReadAsEditorsSaveThem) {
 TEST(NamedClusters, AMistakeIsNamedWithItsLine) {
     const std::string sound = "[clusters.a]\nendpoints = 'h'\n";
     for (const auto& [text, words] : std::vector<std::pair<std::string, std::string>>{
-             {sound + "CA = 'x'", ":3: 'CA' is not known here; did you mean 'ca'?"},
-             {sound + "default = 'a'", ":3: default belongs before"},
-             {sound + "ca = 1", ":3: ca is the name of a file"},
-             {sound + "cert = '-----BEGIN PRIVATE KEY-----'", ":3: cert is the name of a file"},
-             {sound + "cert-key = 'k'", ":1: cert-key needs cert"},
-             {"default = 'b'\n" + sound, ":1: default names no cluster"},
-             {"[cluster.a]", ":1: 'cluster' is not known here; did you mean 'clusters'?"},
-             {"[clusters]\nendpoints = 'h'", ":2: write [clusters.NAME]"},
-             {"[clusters.'a b']", ":1: a cluster's name is"},
+             {sound + "CA = 'x'", ":3: 'CA' is not a valid setting here; did you mean 'ca'?"},
+             {sound + "default = 'a'", ":3: default must come before"},
+             {sound + "ca = 1", ":3: ca must be a file name"},
+             {sound + "cert = '-----BEGIN PRIVATE KEY-----'", ":3: cert must be a file name"},
+             {sound + "cert-key = 'k'", ":1: cert-key requires cert"},
+             {"default = 'b'\n" + sound, ":1: default must name a cluster"},
+             {"[cluster.a]", ":1: 'cluster' is not a valid setting here; did you mean 'clusters'?"},
+             {"[clusters]\nendpoints = 'h'", ":2: expected a [clusters.NAME]"},
+             {"[clusters.'a b']", ":1: a cluster name must be"},
              {"[clusters.a]", ":1: this cluster has no endpoints"},
-             {"[clusters.a]\nendpoints = []", ":2: endpoints is a list"},
-             {"[clusters.a]\nendpoints = [7400]", ":2: endpoints is a list"},
+             {"[clusters.a]\nendpoints = []", ":2: endpoints must be a string"},
+             {"[clusters.a]\nendpoints = [7400]", ":2: endpoints must be a string"},
              {"[clusters.a]\nendpoints = ['h',\n'/s']",
-              ":3: '/s' is not an endpoint such as unix:"},
-             {"default = lab", ":1: a text stands in plain quotes"},
-             {"[clusters.a]\nendpoints = 'ftp://h'", ":2: 'ftp://h' is not an endpoint"},
+              ":3: '/s' is not a valid endpoint: expected a URL such as unix:"},
+             {"default = lab", ":1: invalid value; strings need straight quotes"},
+             {"[clusters.a]\nendpoints = 'ftp://h'", ":2: 'ftp://h' is not a valid endpoint"},
              {std::string(4'097, '.'), "more than 4096 dots"},
-             {std::string((64 << 10) + 1, '\n'), "more than 64"}}) {
+             {std::string((64 << 10) + 1, '\n'), "larger than 64"}}) {
         EXPECT_THAT(chosen_by(text, {}), HasSubstr(words));
     }
 }

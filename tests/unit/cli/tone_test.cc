@@ -5,7 +5,6 @@
 #include <sstream>
 
 #include "cli/render.h"
-#include "cli/top.h"
 #include "tests/unit/cli/fake_server.h"
 #include "tests/unit/cli/run.h"
 
@@ -53,7 +52,6 @@ TEST(Tone, ComesFromNoCell) {
 
 TEST(Tone, MarksTheLeaderAndWhoIsAway) {
     EXPECT_EQ(tone_of_role("leader"), Tone::good);
-    EXPECT_EQ(tone_of_role("voter, leader"), Tone::good);
     EXPECT_EQ(tone_of_role("follower"), Tone::plain);
     EXPECT_EQ(tone_of_role("away"), Tone::bad);
 }
@@ -87,13 +85,6 @@ TEST(Tone, MarksInListsWhatIsToBeSeen) {
     EXPECT_THAT(shown({"locks", "show", "free"}), HasSubstr("\x1b[1;31mlast expired\x1b[0m  s1"));
     EXPECT_THAT(shown({"locks", "show", "held"}), HasSubstr("\x1b[33mwaiting 1\x1b[0m      s2"));
     EXPECT_THAT(shown({"locks", "show", "held"}), HasSubstr("\nlast released  s0"));
-}
-
-TEST(Tone, MarksTheAlarmsOfTop) {
-    EXPECT_EQ(tone_of_line("MEMBER  NAME"), Tone::heading);
-    EXPECT_EQ(tone_of_line("alarm: n1: storage"), Tone::bad);
-    EXPECT_EQ(tone_of_line("away: http://127.0.0.1:1"), Tone::bad);
-    EXPECT_EQ(tone_of_line("1       n1"), Tone::plain);
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "cli/exit_code.h"
 #include "cli/signals.h"
 #include "cli/text.h"
+#include "tests/support/alarms.h"
 #include "tests/unit/cli/fake_server.h"
 #include "tests/unit/cli/run.h"
 #include "tests/unit/cli/surveyed.h"
@@ -75,37 +76,58 @@ TEST(Top, TellsOfMembersOfAnotherCluster) {
     EXPECT_THAT(view.errors, ElementsAre("http://10.0.0.3:7400 belongs to cluster c2"));
 }
 
+std::vector<std::string> texts_of(const std::vector<TopLine>& lines) {
+    std::vector<std::string> texts;
+    for (const TopLine& line : lines) texts.push_back(line.text);
+    return texts;
+}
+
+TEST(Top, ColoursHeadingsAlarmsAndErrors) {
+    const TopView view{
+        .rows = {TopRow{.id = 1, .name = "n1", .answers = true}}, .alarms = {"a"}, .errors = {"b"}};
+
+    for (const std::size_t columns : {0U, 50U}) {
+        for (const auto& [text, tone] : draw(view, columns, 0)) {
+            const bool is_bad = text == "alarm: a" || text == "error: b";
+            EXPECT_EQ(tone, text.starts_with("MEMBER ") ? Tone::heading
+                            : is_bad                    ? Tone::bad
+                                                        : Tone::plain)
+                << text;
+        }
+    }
+}
+
 TEST(Top, DrawsWhatFits) {
     auto now = healthy();
     lose(now, 3);
-    now.asked[0].status.alarms = {"the disk\nis slow"};
+    now.asked[0].status.alarms = {alarm_with_text("the disk\nis slow")};
     const auto view = view_of(healthy(), now, milliseconds{1'000});
 
-    const auto all = draw(view, 0, 0);
-    EXPECT_EQ(all[0], "cluster c1  n1 leads  epoch 1  3 voters, 0 may be lost");
+    const auto all = texts_of(draw(view, 0, 0));
+    EXPECT_EQ(all[0], "cluster c1  leader n1  epoch 1  3 voters, 0 can fail");
     EXPECT_EQ(all[1], "0 sessions  42 keys (0 B)  0 watches  0 waiting for locks");
     EXPECT_THAT(all[3], StartsWith("MEMBER  NAME  ROLE      APPLIED  LAG  COMMITS/S"));
     EXPECT_EQ(all[6], "3       n3    away");
     EXPECT_EQ(all[8], "alarm: n1: the disk\\nis slow");
-    EXPECT_THAT(all[9], StartsWith("away: unreachable: http://10.0.0.3:7400"));
+    EXPECT_THAT(all[9], StartsWith("error: unreachable: http://10.0.0.3:7400"));
 
-    const auto some = draw(view, 20, 5);
+    const auto some = texts_of(draw(view, 16, 5));
     EXPECT_EQ(some.size(), 5U);
-    for (const auto& line : some) EXPECT_LE(width(line), 20U);
-    EXPECT_THAT(some[2], EndsWith("…"));
+    for (const auto& line : some) EXPECT_LE(width(line), 16U);
+    EXPECT_THAT(some, testing::Contains(EndsWith("…")));
 }
 
 TEST(Top, ShowsEveryColumnInANarrowTerminalButAlarmsFirst) {
     auto now = healthy();
-    now.asked[0].status.alarms = {"the disk is slow"};
+    now.asked[0].status.alarms = {alarm_with_text("the disk is slow")};
     const auto view = view_of(healthy(), now, milliseconds{1'000});
 
-    const auto all = draw(view, 50, 0);
+    const auto all = texts_of(draw(view, 50, 0));
     for (const auto& line : all) EXPECT_LE(width(line), 50U) << line;
     EXPECT_THAT(all, testing::Contains(EndsWith("STATE")));
-    EXPECT_THAT(all, testing::Contains(EndsWith("1 may be lost")));
+    EXPECT_THAT(all, testing::Contains(EndsWith("1 can fail")));
 
-    const auto low = draw(view, 50, 12);
+    const auto low = texts_of(draw(view, 50, 12));
     EXPECT_LE(low.size(), 12U);
     EXPECT_EQ(low.back(), "alarm: n1: the disk is slow");
 }
@@ -142,7 +164,7 @@ TEST(Top, LearnsOfMembersThatAreApartFromEitherOfThemBehindABalancer) {
     *shared = balancer.endpoint().url();
 
     EXPECT_THAT(run({"top", "--interval", "100ms"}, {balancer.endpoint()}).out,
-                HasSubstr("3 voters, 0 may be lost"));
+                HasSubstr("3 voters, 0 can fail"));
 }
 
 TEST(Top, TakesNoListOfAnotherMemberForThatOfTheOneThatAnswered) {
@@ -160,7 +182,7 @@ TEST(Top, TakesNoListOfAnotherMemberForThatOfTheOneThatAnswered) {
     });
 
     EXPECT_THAT(run({"top", "--interval", "100ms"}, {balancer.endpoint()}).out,
-                HasSubstr("3 voters, no quorum"));
+                HasSubstr("3 voters, quorum lost"));
 }
 
 TEST(Top, KnowsTheListOfAnotherMemberThatHasJustHeardTheOneThatAnswered) {
@@ -176,7 +198,7 @@ TEST(Top, KnowsTheListOfAnotherMemberThatHasJustHeardTheOneThatAnswered) {
     });
 
     EXPECT_THAT(run({"top", "--interval", "100ms"}, {balancer.endpoint()}).out,
-                HasSubstr("3 voters, no quorum"));
+                HasSubstr("3 voters, quorum lost"));
 }
 
 TEST(Top, TakesNoAddressThatMembersShareForTheOwnOfOne) {
@@ -196,7 +218,7 @@ TEST(Top, TakesNoAddressThatMembersShareForTheOwnOfOne) {
     *shared = balancer.endpoint().url();
 
     EXPECT_THAT(run({"top", "--interval", "100ms"}, {own.endpoint()}).out,
-                HasSubstr("3 voters, not all could be asked"));
+                HasSubstr("3 voters, not all could be queried"));
 }
 
 TEST(Top, PrintsOnceWithoutATerminal) {
@@ -204,7 +226,7 @@ TEST(Top, PrintsOnceWithoutATerminal) {
 
     const auto ran = run({"top", "--interval", "100ms"}, {server.endpoint()});
     EXPECT_EQ(ran.code, exit_success);
-    EXPECT_THAT(ran.out, HasSubstr("cluster c1  n1 leads"));
+    EXPECT_THAT(ran.out, HasSubstr("cluster c1  leader n1"));
     EXPECT_EQ(ran.out.find('\x1b'), std::string::npos);
     EXPECT_EQ(server.requests("GET /v1/status").size(), 2U);
 

@@ -18,14 +18,14 @@ FakeReply as_an_old_member(const FakeRequest& /*request*/) {
 
 TEST(Upgrade, SaysThatOnlyOldMembersAnswer) {
     FakeServer old(as_an_old_member);
-    EXPECT_THAT(run({"upgrade"}, {old.endpoint()}).err, HasSubstr("know only format level 1"));
+    EXPECT_THAT(run({"upgrade"}, {old.endpoint()}).err, HasSubstr("support only format level 1"));
 }
 
 TEST(Upgrade, NamesTheEndpointsThatAreSilentBesideAnOldMember) {
     FakeServer old(as_an_old_member);
     const Endpoint closed = test::closed_endpoint();
     EXPECT_THAT(run({"upgrade"}, {closed, old.endpoint()}).err,
-                HasSubstr("the other; no member answers at " + closed.url()));
+                HasSubstr("version of gaveld; no response from " + closed.url()));
 }
 
 TEST(Upgrade, SaysThatARiseMayHaveBegunWhenAnAnswerWasLost) {
@@ -34,8 +34,8 @@ TEST(Upgrade, SaysThatARiseMayHaveBegunWhenAnAnswerWasLost) {
         return ++asked == 1 ? FakeReply{.hang_up = true} : test::problem(409, "upgrade-blocked");
     });
     const std::vector endpoints{lost.endpoint(), old.endpoint()};
-    EXPECT_THAT(run({"upgrade"}, endpoints).err, HasSubstr("may have begun"));
-    EXPECT_THAT(run({"upgrade"}, endpoints).err, testing::Not(HasSubstr("begun")));
+    EXPECT_THAT(run({"upgrade"}, endpoints).err, HasSubstr("may have started"));
+    EXPECT_THAT(run({"upgrade"}, endpoints).err, testing::Not(HasSubstr("started")));
 }
 
 TEST(Upgrade, StaysWithANewMemberThatHasNoLeaderAtFirst) {

@@ -62,7 +62,7 @@ TEST_F(Watch, PrintsOneLineForEachChange) {
     EXPECT_EQ(ran.code, exit_success);
     EXPECT_EQ(ran.out,
               "5  put  app/a  one\n6  delete  app/a\n"
-              "7  lock  deploy  acquired by s1, token 7\n");
+              "7  lock  deploy  acquired by s1, fencing token 7\n");
     EXPECT_EQ(server.requests()[0].target, "/v1/watch?prefix=app/&locks=deploy&since=4");
     EXPECT_EQ(server.requests()[0].headers.at("accept"), "text/event-stream");
 }
@@ -167,7 +167,7 @@ TEST_F(Watch, SaysWhenItIsAnotherClusterAndGoesOnWithThat) {
     const auto ran = run({"watch", "a", "--count", "2"}, {server.endpoint()});
 
     EXPECT_EQ(ran.out, "9000  put  a  x\n4  put  a  y\n") << "its revisions are smaller";
-    EXPECT_THAT(ran.err, HasSubstr("another cluster"));
+    EXPECT_THAT(ran.err, HasSubstr("a different or re-created cluster"));
     EXPECT_EQ(server.requests()[1].headers.at("last-event-id"), "9000.c1a2b3c4");
 }
 
@@ -181,7 +181,7 @@ TEST_F(Watch, ShowsChangesOfTheMembers) {
 
     const auto ran = run({"watch", "--members", "--count", "1"}, {server.endpoint()});
 
-    EXPECT_EQ(ran.out, "7  member  n4  added, learner, from slot 519 on\n");
+    EXPECT_EQ(ran.out, "7  member  n4  added, learner, effective at slot 519\n");
     EXPECT_EQ(server.requests()[0].target, "/v1/watch?members=true");
 }
 
@@ -207,9 +207,10 @@ TEST_F(Watch, ShowsFirstWhatIsThere) {
     const auto ran =
         run({"watch", "", "--locks", "", "--snapshot", "--count", "5"}, {server.endpoint()});
 
-    EXPECT_EQ(ran.out,
-              "9  there  a  x\n2  there  b  y\n4  there  l  acquired by s1, token 4\n"
-              "10  delete  a\n11  put  b  z\n");
+    EXPECT_EQ(
+        ran.out,
+        "9  existing  a  x\n2  existing  b  y\n4  existing  l  acquired by s1, fencing token 4\n"
+        "10  delete  a\n11  put  b  z\n");
     EXPECT_EQ(server.requests()[0].target, "/v1/watch?prefix=&locks=&snapshot=true");
     EXPECT_EQ(run({"watch", "", "--snapshot", "--since", "3"}, {server.endpoint()}).code,
               exit_usage);
@@ -232,7 +233,7 @@ TEST_F(Watch, ShowsNothingTwiceOfASnapshotThatBroke) {
     const auto ran = run({"watch", "", "--snapshot", "--count", "6"}, {server.endpoint()});
 
     EXPECT_EQ(ran.out,
-              "1  there  a  x\n2  there  b  y\n3  there  c  z\n5  there  c  new\n"
+              "1  existing  a  x\n2  existing  b  y\n3  existing  c  z\n5  existing  c  new\n"
               "6  delete  b\n7  put  a  end\n");
     EXPECT_EQ(server.requests()[2].headers.at("last-event-id"), "6.c1a2b3c4");
 }
@@ -255,7 +256,8 @@ TEST_F(Watch, BeginsAnewWhenTheSnapshotBehindAResetBreaks) {
 
     const auto ran = run({"watch", "", "--snapshot", "--count", "4"}, {server.endpoint()});
 
-    EXPECT_EQ(ran.out, "1  there  a  x\n80  there  b  y\n81  there  c  z\n91  delete  a\n");
+    EXPECT_EQ(ran.out,
+              "1  existing  a  x\n80  existing  b  y\n81  existing  c  z\n91  delete  a\n");
     EXPECT_EQ(server.requests().at(2).target, "/v1/watch?prefix=&snapshot=true");
 }
 
@@ -275,9 +277,10 @@ TEST_F(Watch, ShowsBehindAResetWhatChangedAndWhatWentMeanwhile) {
     const auto ran = run({"watch", "", "--snapshot", "--count", "9"}, {server.endpoint()});
 
     EXPECT_EQ(ran.out,
-              "1  there  same  x\n2  there  other  x\n3  there  gone  x\n4  there  erased  x\n"
+              "1  existing  same  x\n2  existing  other  x\n3  existing  gone  x\n4  existing  "
+              "erased  x\n"
               "7  put  new  x\n8  delete  erased\n"
-              "70  there  other  y\n90  delete  gone\n90  delete  new\n");
+              "70  existing  other  y\n90  delete  gone\n90  delete  new\n");
 }
 
 TEST_F(Watch, ShowsBehindAResetThatAMemberWasReplacedUnderItsName) {
@@ -308,7 +311,7 @@ TEST_F(Watch, ShowsAllOfAnotherCluster) {
 
     const auto ran = run({"watch", "", "--snapshot", "--count", "4"}, {server.endpoint()});
 
-    EXPECT_EQ(ran.out, "1  there  a  x\n2  there  b  x\n1  there  a  y\n3  delete  b\n")
+    EXPECT_EQ(ran.out, "1  existing  a  x\n2  existing  b  x\n1  existing  a  y\n3  delete  b\n")
         << "a revision there is not what it was here";
 }
 
@@ -349,8 +352,9 @@ TEST_F(Watch, KnowsTheHoldersOfASharedLockApart) {
         run({"watch", "--locks", "", "--snapshot", "--count", "3"}, {server.endpoint()});
 
     EXPECT_EQ(ran.out,
-              "4  there  l  acquired by s4, token 4\n5  there  l  acquired by s5, token 5\n"
-              "6  lock  l  released by s5, token 5\n");
+              "4  existing  l  acquired by s4, fencing token 4\n5  existing  l  acquired by s5, "
+              "fencing token 5\n"
+              "6  lock  l  released by s5, fencing token 5\n");
 }
 
 TEST_F(Watch, TakesTheEndOfALockDelayForNoHolder) {
@@ -381,7 +385,7 @@ TEST_F(Watch, SaysWhenChangesAreMissing) {
     const auto ran = run({"watch", "a", "--count", "1"}, {server.endpoint()});
 
     EXPECT_EQ(ran.out, "51  put  a  x\n");
-    EXPECT_THAT(ran.err, HasSubstr("changes are missing"));
+    EXPECT_THAT(ran.err, HasSubstr("some changes were missed"));
 }
 
 TEST_F(Watch, EndsWhenTheServerRefusesOrNobodyListens) {

@@ -32,7 +32,7 @@ auto refused(const std::string& why) {
     return Optional(Field(&proto::Refusal::reason, HasSubstr(why)));
 }
 const auto set_back =
-    AllOf(refused("set back in time"), refused("gavel member rm 2"),
+    AllOf(refused("outdated copy"), refused("gavel member rm 2"),
           Optional(Field(&proto::Refusal::farewell, proto::Farewell::Why::set_back)));
 
 // Keeps what was made durable, as the log does.
@@ -70,7 +70,7 @@ TEST_F(Acquainted, AreRefusedWithAnotherDirectory) {
 
     const auto refusal = others.admit(hello(78, 1));
 
-    EXPECT_THAT(refusal, refused("has to join anew"));
+    EXPECT_THAT(refusal, refused("rejoin it with an empty data directory"));
     EXPECT_FALSE(refusal->farewell) << "it remembers nothing, so it need not be told for good";
     EXPECT_EQ(durable[other_member].incarnation, 77U);
 }

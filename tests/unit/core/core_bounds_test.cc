@@ -5,6 +5,7 @@
 #include "core/core.h"
 #include "core/snapshot_source.h"
 #include "proto/codec.h"
+#include "tests/support/alarms.h"
 
 namespace gavel::core {
 namespace {
@@ -157,13 +158,13 @@ TEST(CoreBounds, ARefusedSnapshotRaisesAnAlarm) {
     Driven member({}, {{.id = 1}, {.id = 2}});
     member.core.receive(other, paxos::Message(paxos::LearnAnswer{
                                    .from = {1}, .oldest = {10}, .chosen_prefix = {20}}));
-    EXPECT_THAT(member.core.status().alarms, ElementsAre("fetching a snapshot from member 2"));
+    EXPECT_THAT(member.core.status().alarms,
+                ElementsAre(make_alarm(AlarmCode::snapshot_fetching, {{"source", 2U}})));
 
     member.core.receive(other, proto::SnapshotChunk{.applied = 20, .globals = "no globals"});
 
     EXPECT_THAT(member.core.status().alarms,
-                testing::Contains("refused a snapshot from member 2: it is damaged, or not what "
-                                  "its hash says"));
+                testing::Contains(make_alarm(AlarmCode::snapshot_rejected, {{"source", 2U}})));
 }
 
 // The source would keep its log for the newer one, and cut what follows the one that is installed.

@@ -1,5 +1,7 @@
 #include "tests/unit/core/core_cluster.h"
 
+#include "tests/support/alarms.h"
+
 namespace gavel::core {
 namespace {
 
@@ -57,7 +59,8 @@ TEST(CoreLevels, ProposesTheRiseOnlyWhenAllHaveMarked) {
     }
     cluster.run_for(4'000);
     EXPECT_EQ(cluster.globals(last).level, 1U);
-    EXPECT_THAT(cluster.core(last).status().alarms, ElementsAre(HasSubstr("has begun")));
+    EXPECT_THAT(cluster.core(last).status().alarms,
+                ElementsAre(has_alarm_code(AlarmCode::upgrade_incomplete)));
 
     cluster.core(last).on_marked(statemachine::newest_level);
     cluster.run_for(300);
@@ -267,7 +270,8 @@ TEST(CoreLevels, RaisesAnAlarmAtLevelOneForAClockThatItDoesNotBelieve) {
     CoreCluster cluster = at_level_one({1, 2});
     cluster.clock_errors[3] = a_day;
     cluster.run_for(100);
-    EXPECT_THAT(cluster.core(3).status().alarms, ElementsAre(HasSubstr("or more ahead of")));
+    EXPECT_THAT(cluster.core(3).status().alarms,
+                ElementsAre(has_alarm_code(AlarmCode::clock_ahead)));
     cluster.clock_errors.clear();
     cluster.run_for(100);
     EXPECT_THAT(cluster.core(3).status().alarms, IsEmpty());

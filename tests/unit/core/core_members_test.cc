@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "proto/codec.h"
+#include "tests/support/alarms.h"
 #include "tests/unit/core/core_cluster.h"
 
 namespace gavel::core {
@@ -195,10 +196,9 @@ TEST(CoreMembers, RaiseAnAlarmWhenTheyAreNotHeardFrom) {
     cluster.run_for(11'000);
     EXPECT_THAT(cluster.core(leader).status().alarms,
                 testing::UnorderedElementsAre(
-                    "member 4 (n4) was never heard from",
-                    testing::HasSubstr("member " + std::to_string(follower) + " (n" +
-                                       std::to_string(follower) +
-                                       ") was not heard from for 10 s or longer")));
+                    make_alarm_about(4, AlarmCode::member_never_connected, {{"name", "n4"}}),
+                    make_alarm_about(follower, AlarmCode::member_unreachable,
+                                     {{"name", "n" + std::to_string(follower)}})));
 
     cluster.start(4);
     ASSERT_TRUE(cluster.change(leader, {statemachine::RemoveMember{follower}}));

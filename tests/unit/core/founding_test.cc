@@ -8,9 +8,7 @@ namespace {
 constexpr statemachine::TimeMs founding_day = 1'798'000'000'000;
 constexpr statemachine::Revision a_base = 6'000'000'000'000;
 
-proto::MemberReport wish_for(statemachine::Revision base) {
-    return FoundingWord{FoundingWord::Kind::wish, base}.as_report();
-}
+proto::BootstrapBase wish_for(statemachine::Revision base) { return {.base = base}; }
 
 TEST(Founding, BeginsAHundredThousandSlotsHigherEachSecond) {
     EXPECT_EQ(base_at(founding_day + 1'000, 1) - base_at(founding_day, 2), 100'000U);
@@ -25,11 +23,11 @@ TEST(Founding, BeginsByChanceWhereTheClockIsNotSet) {
 
 TEST(Founding, IsDecidedByTheFirstMemberOnceAllHaveWished) {
     Founding first({1}, 3, a_base + 9'000);
-    first.on_report({2}, wish_for(a_base));
-    first.on_report({4}, wish_for(a_base));
+    first.on_base({2}, wish_for(a_base));
+    first.on_base({4}, wish_for(a_base));
     EXPECT_EQ(first.base(), std::nullopt);
 
-    first.on_report({3}, wish_for(a_base + 1'000));
+    first.on_base({3}, wish_for(a_base + 1'000));
 
     EXPECT_EQ(first.base(), a_base + 1'000);
 }
@@ -38,11 +36,11 @@ TEST(Founding, IsToldToTheOthers) {
     const auto begun =
         begun_at({{}, 8, {{.id = 1, .name = "n1"}, {.id = 2, .name = "n2"}}}, a_base);
     Founding second({2}, 2, a_base + 5'000);
-    second.on_report({1}, wish_for(a_base));
-    second.on_report({1}, {.applied = a_base});
+    second.on_base({1}, wish_for(a_base));
+    second.on_report({.applied = a_base});
     EXPECT_EQ(second.base(), std::nullopt) << "from slot 1 it could choose below the base";
 
-    second.on_report({1}, FoundingWord::verdict_of(begun.globals()).as_report());
+    second.on_base({1}, decided_base(begun.globals()));
 
     EXPECT_EQ(second.base(), a_base);
     begun.check_invariants();
@@ -52,7 +50,7 @@ TEST(Founding, BeginsWithNothingBesideAMemberThatDoesNotWait) {
     for (const statemachine::Revision applied : {0UL, 1'000UL, a_base + 1}) {
         Founding first({1}, 3, a_base);
 
-        first.on_report({2}, {.applied = applied});
+        first.on_report({.applied = applied});
 
         EXPECT_EQ(first.base(), 0U);
     }

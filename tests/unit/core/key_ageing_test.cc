@@ -28,7 +28,7 @@ protected:
     bool has_alarm() {
         return std::ranges::any_of(
             cluster.core(cluster.leader()).status().alarms,
-            [](const std::string& alarm) { return alarm.find("idempotency") != alarm.npos; });
+            [](const Alarm& alarm) { return alarm.code == AlarmCode::idempotency_table_usage; });
     }
 
     CoreCluster cluster{3,

@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include "tests/support/alarms.h"
+
 namespace gavel::core {
 namespace {
 
@@ -49,7 +51,7 @@ TEST_F(TheRise, IsAwaitedAtAFoundingForAMomentAtMost) {
 TEST_F(TheRise, IsRecalledWhileAllCanFollow) {
     Rise rise = after_a_report(false, 2, false);
     EXPECT_THAT(rise.alarm({Rise::alarm_after_ms}, globals).value(),
-                testing::EndsWith("run gavel upgrade"));
+                has_alarm_code(AlarmCode::upgrade_available));
     rise.on_report({2}, 1, false);
     EXPECT_FALSE(rise.alarm({Rise::alarm_after_ms}, globals));
 }

@@ -3,6 +3,7 @@
 #include "core/alarms.h"
 #include "core/row_room.h"
 #include "statemachine/rows.h"
+#include "tests/support/alarms.h"
 #include "tests/unit/core/core_cluster.h"
 
 namespace gavel::core {
@@ -47,7 +48,7 @@ TEST(Room, IsSparedForAFollowerThatSaysThatItHasNone) {
 
     EXPECT_TRUE(cluster.outcome<StorageFull>(cluster.submit(leader, put("b", "1"))));
     EXPECT_THAT(cluster.core(leader).status().alarms,
-                Contains("member " + std::to_string(follower) + " has no room for a larger state"));
+                Contains(make_alarm_about(follower, AlarmCode::member_storage_full)));
 
     cluster.core(follower).spare_room(false);
     cluster.run_for(1'100);
@@ -111,19 +112,24 @@ TEST(Alarms, OfQuotasAreRaisedInTwoSteps) {
     EXPECT_THAT(alarms(), IsEmpty());
 
     cluster.submit(leader, put("app/7", ""));
-    EXPECT_THAT(alarms(), Contains("the quota of 'app/' in keys is filling up: 8 of 10"));
+    const AlarmValues quota{{"prefix", "app/"}, {"resource", "keys"}};
+    EXPECT_THAT(alarms(), Contains(usage_alarm(AlarmCode::quota_usage, AlarmSeverity::warning, 8,
+                                               10, quota)));
 
     cluster.submit(leader, put("app/8", ""));
     cluster.submit(leader, put("app/9", ""));
-    EXPECT_THAT(alarms(), Contains("the quota of 'app/' in keys is nearly used up: 10 of 10"));
+    EXPECT_THAT(alarms(), Contains(usage_alarm(AlarmCode::quota_usage, AlarmSeverity::critical, 10,
+                                               10, quota)));
 
     cluster.submit(leader, SetQuota{"", {.keys = 11}});
-    EXPECT_THAT(alarms(), Contains(StartsWith("the quota of everything in keys is filling up")));
+    EXPECT_THAT(alarms(),
+                Contains(usage_alarm(AlarmCode::cluster_quota_usage, AlarmSeverity::warning, 10, 11,
+                                     {{"resource", "keys"}})));
 
     cluster.submit(leader, SetQuota{"app/", {.keys = 0}});
-    EXPECT_THAT(alarms(), Contains(StartsWith("the quota of everything")));
+    EXPECT_THAT(alarms(), Contains(has_alarm_code(AlarmCode::cluster_quota_usage)));
     cluster.submit(leader, SetQuota{"", {}});
-    EXPECT_THAT(alarms(), Not(Contains(HasSubstr("everything"))));
+    EXPECT_THAT(alarms(), Not(Contains(has_alarm_code(AlarmCode::cluster_quota_usage))));
 }
 
 TEST(KeyHistory, IsShedByALeaderWhetherOrNotItRejectsWrites) {
@@ -210,21 +216,23 @@ TEST(Alarms, OfIdempotencyKeysComeBeforeTheyAreRefused) {
     put_keyed(71'999);
     EXPECT_THAT(alarms(), IsEmpty());
     put_keyed(1);
-    EXPECT_THAT(alarms(),
-                ElementsAre("the room for idempotency keys is filling up: 72000 of 90000"));
+    EXPECT_THAT(alarms(), ElementsAre(usage_alarm(AlarmCode::idempotency_table_usage,
+                                                  AlarmSeverity::warning, 72'000, 90'000)));
     EXPECT_EQ(cluster.core(leader).status().idempotency_keys, 72'000U);
 }
 
 TEST(Alarms, AreNotRaisedWhereNothingMayBeAndNothingIs) {
-    std::vector<std::string> alarms;
-    add_alarm_of_use(alarms, "x", 0, 0);
-    add_alarm_of_use(alarms, "x", 79, 100);
+    std::vector<Alarm> alarms;
+    constexpr AlarmCode code = AlarmCode::state_size_usage;
+    add_alarm_of_use(alarms, code, 0, 0);
+    add_alarm_of_use(alarms, code, 79, 100);
     EXPECT_THAT(alarms, IsEmpty());
-    add_alarm_of_use(alarms, "x", 80, 100);
-    add_alarm_of_use(alarms, "x", 94, 100);
-    add_alarm_of_use(alarms, "x", 95, 100);
-    EXPECT_THAT(alarms, ElementsAre("x is filling up: 80 of 100", "x is filling up: 94 of 100",
-                                    "x is nearly used up: 95 of 100"));
+    add_alarm_of_use(alarms, code, 80, 100);
+    add_alarm_of_use(alarms, code, 94, 100);
+    add_alarm_of_use(alarms, code, 95, 100);
+    EXPECT_THAT(alarms, ElementsAre(usage_alarm(code, AlarmSeverity::warning, 80, 100),
+                                    usage_alarm(code, AlarmSeverity::warning, 94, 100),
+                                    usage_alarm(code, AlarmSeverity::critical, 95, 100)));
 }
 
 TEST(Room, OfTheOthersIsThatOfAQuorumThatWasHeardLately) {

@@ -122,7 +122,7 @@ TEST_F(BackupOfAMember, EndsOnlyIfItsRowsAreThoseOfItsState) {
 
     EXPECT_EQ(trouble_with(state_.rows()), "");
     for (const auto& rows : {lacking, stale, disordered}) {
-        EXPECT_THAT(trouble_with(rows), HasSubstr("its end is missing"));
+        EXPECT_THAT(trouble_with(rows), HasSubstr("its end marker is missing"));
     }
 }
 
@@ -180,7 +180,7 @@ TEST_F(BackupOfAMember, IsRefusedWhenItIsCutOrDamaged) {
         damaged[at] = static_cast<char>(damaged[at] ^ 0x10);
         EXPECT_NE(trouble(damaged), "") << at;
     }
-    EXPECT_THAT(trouble("{}"), HasSubstr("not a backup"));
+    EXPECT_THAT(trouble("{}"), HasSubstr("not a Gavel backup"));
     EXPECT_THAT(read_backup("/nowhere/file").error().what, HasSubstr("No such file"));
 }
 
@@ -204,7 +204,7 @@ TEST_F(BackupOfAMember, IsRefusedWhenItIsNotWhatItsHashSays) {
     BackupWriter writer(std::make_unique<OneShort>(state_), header());
     std::string bytes;
     for (auto piece = writer.next(); piece; piece = writer.next()) bytes += piece->bytes;
-    EXPECT_THAT(trouble(bytes), HasSubstr("not the one that its hash says"));
+    EXPECT_THAT(trouble(bytes), HasSubstr("does not match its hash"));
 
     auto newer = header();
     newer.format_level = statemachine::newest_level + 1;

@@ -40,10 +40,10 @@ TEST(InitialCluster, HasOneToSevenMembersThatAreAllDifferent) {
     EXPECT_THAT(error(""), HasSubstr("is not NAME=HOST:PORT"));
     EXPECT_THAT(error("n1=h:1,"), HasSubstr("'' is not NAME=HOST:PORT"));
     EXPECT_THAT(error("N1=h:1"), HasSubstr("'N1=h:1' is not NAME=HOST:PORT"));
-    EXPECT_THAT(error("n1=h"), HasSubstr("there is no port"));
+    EXPECT_THAT(error("n1=h"), HasSubstr("the port is missing"));
     EXPECT_THAT(error("n1=h:1,n1=h:2"), HasSubstr("two members have the name 'n1'"));
     EXPECT_THAT(error("n1=h:1,n2=h:1"), HasSubstr("two members have the address h:1"));
-    EXPECT_THAT(error(eight), HasSubstr("1 to 7 members, not 8"));
+    EXPECT_THAT(error(eight), HasSubstr("1 to 7 initial members, not 8"));
     EXPECT_TRUE(parse_initial_cluster(eight.substr(0, eight.rfind(','))).has_value());
     EXPECT_THAT(error(std::string(64, 'a') + "=h:1"), HasSubstr("1 to 63"));
 }
@@ -84,8 +84,8 @@ TEST(ClusterId, ThatDiffersByTheCaseOfAHostIsExplained) {
     const Handshake handshake({}, {}, {}, {}, {}, "n1=localhost:7500");
 
     EXPECT_THAT(handshake.explain("another cluster, founded from n1=Localhost:7500"),
-                testing::AllOf(HasSubstr("they differ only in case"),
-                               HasSubstr("the founder with the lower-case list")));
+                testing::AllOf(HasSubstr("the lists differ only in case"),
+                               HasSubstr("the initial member with the lower-case list")));
 }
 
 TEST(ClusterId, DependsOnMembersAlphaAndToken) {
@@ -141,9 +141,9 @@ TEST(NewIdentity, NeedsItsOwnPlaceInTheCluster) {
 
     EXPECT_THAT(new_identity(options_of("", three), 7).error().what, HasSubstr("--name"));
     EXPECT_THAT(new_identity(options_of("n4", three), 7).error().what,
-                HasSubstr("does not name this member, 'n4'"));
+                HasSubstr("does not include this member, 'n4'"));
     EXPECT_THAT(new_identity(elsewhere, 7).error().what,
-                HasSubstr("is not the address that --initial-cluster gives 'n1'"));
+                HasSubstr("differs from the address in --initial-cluster for 'n1'"));
 }
 
 TEST(DataDirectory, NeedsNoOptionThatItRemembers) {
@@ -165,10 +165,12 @@ TEST(DataDirectory, RefusesToBeSomebodyElses) {
     other_token.cluster_token = "staging";
     same_token.cluster_token = "live";
 
-    EXPECT_EQ(error(options_of("n2", "")), "made with --name 'n1', not 'n2'");
-    EXPECT_THAT(error(options_of("", "n1=h:1")), HasSubstr("made with --initial-cluster 'n1=10."));
-    EXPECT_THAT(error(other_alpha), HasSubstr("made with --alpha '512', not '8'"));
-    EXPECT_THAT(error(other_token), HasSubstr("another --cluster-token"));
+    EXPECT_EQ(error(options_of("n2", "")),
+              "the data directory was created with --name 'n1', not 'n2'");
+    EXPECT_THAT(error(options_of("", "n1=h:1")),
+                HasSubstr("created with --initial-cluster 'n1=10."));
+    EXPECT_THAT(error(other_alpha), HasSubstr("created with --alpha '512', not '8'"));
+    EXPECT_THAT(error(other_token), HasSubstr("a different --cluster-token"));
     EXPECT_EQ(contradiction(same_token, *kept), std::nullopt);
 }
 

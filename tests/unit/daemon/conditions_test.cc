@@ -4,6 +4,9 @@
 #include <gtest/gtest.h>
 
 #include "api/member_plan.h"
+#include "base/utf8.h"
+#include "proto/codec.h"
+#include "tests/support/alarms.h"
 
 namespace gavel::daemon {
 namespace {
@@ -13,15 +16,17 @@ using ::testing::IsEmpty;
 
 TEST(Condition, FitsItsMessageAndKeepsTheAlarmsThatOnlyThisMemberHas) {
     api::Status own;
-    own.alarms.assign(40, "a quota is used up");
+    own.alarms.assign(40, make_alarm(AlarmCode::quota_usage));
 
-    const proto::Condition told = condition_of(own, {"\xff", std::string(2'000, 'x'), "of TLS"});
+    const proto::Condition told =
+        condition_of(own, {alarm_with_text("\xff"), alarm_with_text(std::string(2'000, 'x')),
+                           make_alarm(AlarmCode::crl_overdue)});
 
     ASSERT_EQ(told.alarms.size(), proto::told_alarms_max);
-    EXPECT_THAT(told.alarms.front(), ::testing::HasSubstr("more alarms"));
-    EXPECT_EQ(told.alarms.back(), "of TLS");
-    for (const std::string& alarm : told.alarms)
-        EXPECT_TRUE(alarm.size() <= proto::alarm_bytes_max && alarm != "\xff");
+    EXPECT_THAT(told.alarms.front(), has_alarm_code(AlarmCode::more_alarms));
+    EXPECT_EQ(told.alarms.back().code, AlarmCode::crl_overdue);
+    EXPECT_TRUE(valid_utf8(alarm_message(told.alarms.at(told.alarms.size() - 3))));
+    EXPECT_FALSE(proto::decode_peer_message(proto::encode(told)).has_error());
 }
 
 TEST(Conditions, LastThreeSecondsAndNoLongerThanTheConnection) {
@@ -75,7 +80,7 @@ TEST(Conditions, TellOfABrokenLinkAtOnceAndWithoutAnAlarm) {
 
 TEST(Conditions, TakeAMemberThatIsAwayForNoBrokenLink) {
     api::Status teller = linked(2);
-    teller.alarms = {"member 3 (n) was never heard from"};
+    teller.alarms = {make_alarm_about(3, AlarmCode::member_never_connected)};
     api::Status own = linked(1);
     own.members[2].is_connected = false;
 

@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include "tests/support/alarms.h"
+
 namespace gavel::daemon {
 namespace {
 
@@ -9,8 +11,10 @@ using namespace std::chrono_literals;
 using testing::ElementsAre;
 
 Diary::Write into(std::vector<std::string>& lines) {
-    return [&lines](log::Level, std::string_view message, log::Fields fields) {
-        lines.push_back(std::string(message) + ": " + fields.begin()->value);
+    return [&lines](const log::Event& event, const log::Fields& fields) {
+        const auto code = std::ranges::find(fields, "code", &log::Field::name);
+        lines.push_back(std::string(event.name) + ": " +
+                        (code != fields.end() ? *code : fields.front()).value);
     };
 }
 
@@ -20,24 +24,30 @@ TEST(Diary, TellsOfAnAlarmThatTremblesOrCountsOnce) {
     std::vector<std::string> lines;
     Diary diary(into(lines));
 
-    diary.note({.alarms = {"full", "the audit has lost 1 lines"}}, start);
-    diary.note({}, start + 1s);
-    diary.note({.alarms = {"full", "the audit has lost 2 lines"}}, start + 2s);
-    diary.note({.alarms = {"the audit has lost 3 lines"}}, start + 7s);
+    const Alarm full = make_alarm(AlarmCode::disk_full);
+    const auto lost = [](std::uint64_t count) {
+        return make_alarm(AlarmCode::audit_records_lost, {{"count", count}});
+    };
 
-    EXPECT_THAT(lines,
-                ElementsAre("an alarm begins: full", "an alarm begins: the audit has lost 1 lines",
-                            "an alarm is over: full"));
+    diary.note({.alarms = {full, lost(1)}}, start);
+    diary.note({}, start + 1s);
+    diary.note({.alarms = {full, lost(2)}}, start + 2s);
+    diary.note({.alarms = {lost(3)}}, start + 7s);
+
+    EXPECT_THAT(lines, ElementsAre("alarm-raised: disk-full", "alarm-raised: audit-records-lost",
+                                   "alarm-cleared: disk-full"));
 }
 
 TEST(Diary, TakesAQuotaThatGoesOnFillingForOneAlarm) {
     std::vector<std::string> lines;
     Diary diary(into(lines));
 
-    diary.note({.alarms = {"the quota is filling up: 83 of 100"}}, start);
-    diary.note({.alarms = {"the quota is nearly used up: 99 of 100"}}, start + 6s);
+    diary.note({.alarms = {usage_alarm(AlarmCode::quota_usage, AlarmSeverity::warning, 83, 100)}},
+               start);
+    diary.note({.alarms = {usage_alarm(AlarmCode::quota_usage, AlarmSeverity::critical, 99, 100)}},
+               start + 6s);
 
-    EXPECT_THAT(lines, ElementsAre("an alarm begins: the quota is filling up: 83 of 100"));
+    EXPECT_THAT(lines, ElementsAre("alarm-raised: quota-usage"));
 }
 
 TEST(Diary, DoesNotBlameTheOthersForAPauseOfItsOwn) {
@@ -58,7 +68,7 @@ TEST(Diary, CountsAFloodOfLapsedLocks) {
     diary.note({}, start + 1s);
 
     EXPECT_EQ(lines.size(), 21U);
-    EXPECT_EQ(lines.back(), "more locks were lost so: 980");
+    EXPECT_EQ(lines.back(), "locks-expired: 980");
 }
 
 }  // namespace

@@ -219,8 +219,8 @@ TEST_F(DiskTest, WarnsOnceOfEachDamagedEntryThatAPeerAsksFor) {
         return testing::internal::GetCapturedStderr();
     };
 
-    EXPECT_THAT(logged(second_id, 2), testing::HasSubstr("a log entry is damaged"));
-    EXPECT_THAT(logged(third_id, 1), testing::HasSubstr("a log entry is damaged"));
+    EXPECT_THAT(logged(second_id, 2), testing::HasSubstr("event=log-entry-unreadable"));
+    EXPECT_THAT(logged(third_id, 1), testing::HasSubstr("event=log-entry-unreadable"));
     EXPECT_THAT(logged(second_id, 2) + logged(third_id, 1), IsEmpty());
 }
 

@@ -88,7 +88,7 @@ TEST(FrameDecoder, RefusesALengthAboveTheLimitBeforeThePayloadArrives) {
 
     const auto found = decode(bytes.substr(0, frame_header_bytes));
 
-    EXPECT_THAT(found, ElementsAre(HasSubstr("2000 bytes where at most 1024 are allowed")));
+    EXPECT_THAT(found, ElementsAre(HasSubstr("2000 bytes exceeds the limit of 1024 bytes")));
 }
 
 TEST(FrameDecoder, DoesNotTakeRoomForALengthThatIsOnlyClaimed) {
@@ -106,7 +106,7 @@ TEST(FrameDecoder, RefusesAnUnknownKind) {
     std::string bytes = encode_frame(FrameKind::batch, "payload");
     bytes[4] = 9;
 
-    EXPECT_THAT(decode(bytes), ElementsAre("error: a frame of unknown kind 9"));
+    EXPECT_THAT(decode(bytes), ElementsAre("error: unknown frame type 9"));
 }
 
 TEST(FrameDecoder, RefusesEveryFlippedBit) {
@@ -147,14 +147,14 @@ TEST(Batch, GivesBackItsMessagesAndWhatTheyRestOn) {
 TEST(Batch, IsRefusedWhenItIsNotWhole) {
     const std::string batch = batch_of({"one", "three"});
 
-    EXPECT_EQ(read_batch("").error().what, "a batch without its head");
-    EXPECT_EQ(read_batch(batch.substr(0, 7)).error().what, "a batch without its head");
-    EXPECT_EQ(read_batch(batch.substr(0, 8)).error().what, "a batch without messages");
+    EXPECT_EQ(read_batch("").error().what, "message batch without a header");
+    EXPECT_EQ(read_batch(batch.substr(0, 7)).error().what, "message batch without a header");
+    EXPECT_EQ(read_batch(batch.substr(0, 8)).error().what, "empty message batch");
     EXPECT_EQ(read_batch(batch.substr(0, 17)).error().what,
-              "a batch that ends within a message's length");
+              "message batch truncated inside a length field");
     EXPECT_EQ(read_batch(batch.substr(0, batch.size() - 1)).error().what,
-              "a message that is longer than its batch");
-    EXPECT_EQ(read_batch(std::string(12, '\0')).error().what, "an empty message in a batch");
+              "message longer than its batch");
+    EXPECT_EQ(read_batch(std::string(12, '\0')).error().what, "empty message in a batch");
 }
 
 TEST(FrameDeathTest, IsNeverMadeLargerThanAReceiverAllows) {
@@ -169,7 +169,7 @@ TEST(FrameDecoder, TakesAFrameUpToItsLimit) {
         std::string bytes = encode_frame(FrameKind::batch, payload);
         EXPECT_TRUE(decode(bytes, most) == std::vector{payload});
         bytes[0] = 1;  // The lowest byte of the length: one more.
-        EXPECT_THAT(decode(bytes, most), ElementsAre(HasSubstr("bytes where at most")));
+        EXPECT_THAT(decode(bytes, most), ElementsAre(HasSubstr("bytes exceeds the limit")));
     }
 }
 

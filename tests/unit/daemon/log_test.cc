@@ -82,27 +82,27 @@ TEST(LogLine, IsCutWhereAFieldIsTooLong) {
 TEST(Log, LeavesOutWhatIsBelowItsLevel) {
     testing::internal::CaptureStderr();
     set_level(Level::warning);
-    info("not this");
-    warning("but this");
+    write(stopped);
+    write(reload_failed);
     set_level(Level::info);
 
     const std::string log = testing::internal::GetCapturedStderr();
 
-    EXPECT_THAT(log, Not(HasSubstr("not this")));
-    EXPECT_THAT(log, HasSubstr("but this"));
+    EXPECT_THAT(log, Not(HasSubstr("stopped")));
+    EXPECT_THAT(log, HasSubstr("reload-failed"));
 }
 
 TEST(Log, WritesWhatIsQueuedBeforeItStops) {
     testing::internal::CaptureStderr();
     start(Format::json, Level::debug);
-    for (int i = 0; i < 1'000; ++i) debug("line", {{"number", i}});
+    for (int i = 0; i < 1'000; ++i) write(request, {{"number", i}});
     stop();
     set_level(Level::info);
 
     const std::string log = testing::internal::GetCapturedStderr();
 
-    EXPECT_THAT(log, HasSubstr("\"number\":0}"));
-    EXPECT_THAT(log, HasSubstr("\"number\":999}"));
+    EXPECT_THAT(log, HasSubstr(R"("number":0,"event":"request"})"));
+    EXPECT_THAT(log, HasSubstr("\"number\":999,"));
 }
 
 TEST(Log, HoldsUpNobodyWhenItsReaderIsStuck) {
@@ -115,7 +115,7 @@ TEST(Log, HoldsUpNobodyWhenItsReaderIsStuck) {
 
     // when: far more is logged than the pipe and the queue hold
     const auto begun = std::chrono::steady_clock::now();
-    for (int i = 0; i < 20'000; ++i) info("line", {{"number", i}});
+    for (int i = 0; i < 20'000; ++i) write(role, {{"number", i}});
     const auto took = std::chrono::steady_clock::now() - begun;
 
     // then: the caller went on, and the reader learns in the end that lines are missing
@@ -145,7 +145,7 @@ TEST(Log, WaitsForAPipeThatDoesNotBlock) {
     dup2(ends[1], STDERR_FILENO);
     close(ends[1]);
     start(Format::text, Level::info);
-    for (int i = 0; i < 1'000; ++i) info("line", {{"text", std::string(200, 'x')}});
+    for (int i = 0; i < 1'000; ++i) write(role, {{"text", std::string(200, 'x')}});
 
     int lines = 0;
     std::thread slow_reader([&] {
@@ -168,8 +168,8 @@ TEST(Log, TellsOfTheLinesThatItCouldNotWrite) {
         dup2(file, STDERR_FILENO);
         close(file);
         start(Format::text, Level::info);
-        info("one");
-        info("two");
+        write(role);
+        write(role);
         stop();
     }
 
@@ -180,7 +180,7 @@ TEST(Log, DoesNotHoldUpAProcessThatMustEnd) {
     const auto end_unheard = [] {
         persistence::block_stderr();
         start(Format::text, Level::info);
-        info("the last line");
+        write(role);
         persistence::end_soon();
         stop();
     };

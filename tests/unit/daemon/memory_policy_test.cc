@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include "tests/support/alarms.h"
+
 namespace gavel::daemon {
 namespace {
 
@@ -57,7 +59,8 @@ TEST(MemoryPolicy, RaisesAnAlarmBeforeThePressureTurnsCritical) {
 
     policy.observe({cgroup_of_mib(1'000, 1'010)});
     EXPECT_EQ(policy.pressure(), Pressure::high);
-    EXPECT_THAT(policy.pressure_alarm(), testing::Optional(testing::HasSubstr("cgroup")));
+    EXPECT_THAT(policy.pressure_alarm(),
+                testing::Optional(make_alarm(AlarmCode::memory_low, {{"source", "its cgroup"}})));
 
     policy.observe({cgroup_of_mib(1'000, 900)});
     EXPECT_EQ(policy.pressure(), Pressure::high);

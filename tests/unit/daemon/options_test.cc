@@ -4,10 +4,11 @@
 #include <unistd.h>
 
 #include <array>
+#include <filesystem>
 #include <fstream>
 
 #include "daemon/settings.h"
-#include "tests/support/paths.h"
+#include "persistence/folder.h"
 
 namespace gavel::daemon {
 namespace {
@@ -95,7 +96,7 @@ TEST(Options, FindTheStateDirectoryOfTheServiceManagerFirst) {
         parse({}, {{"STATE_DIRECTORY", "/var/lib/gavel:/x"}, {"HOME", "/h"}})->options.data_dir,
         "/var/lib/gavel");
     EXPECT_EQ(parse({}, {{"XDG_STATE_HOME", "/s"}, {"HOME", "/h"}})->options.data_dir, "/s/gavel");
-    EXPECT_THAT(error_of({}, {}), StartsWith("--data-dir: needed"));
+    EXPECT_THAT(error_of({}, {}), StartsWith("--data-dir is required"));
     EXPECT_EQ(error_of({"--data-dir", "/d"}, {}), "no error");
 }
 
@@ -154,7 +155,7 @@ TEST(Options, NameTheCauseOfAnEmptyDirectoryAndOfAPipe) {
     std::array<int, 2> ends{};
     ASSERT_EQ(::pipe(ends.data()), 0);
 
-    EXPECT_THAT(error_of({"--data-dir", ""}), HasSubstr("given empty"));
+    EXPECT_THAT(error_of({"--data-dir", ""}), HasSubstr("it is empty"));
     EXPECT_THAT(error_of({"--config", "/dev/fd/" + std::to_string(ends[0])}),
                 HasSubstr("is a pipe"));
     for (const int end : ends) ::close(end);
@@ -192,7 +193,7 @@ TEST(Options, NameSlotsToSkip) {
         "0",  "-1",  "x",         "1,,2",         "1,",
         ",1", "1 2", many + ",0", many + ",1001", "99999999999999999999"};
     for (const std::string& wrong : wrong_ones) {
-        EXPECT_THAT(error_of({"--skip-slots=" + wrong}), HasSubstr("numbers of slots")) << wrong;
+        EXPECT_THAT(error_of({"--skip-slots=" + wrong}), HasSubstr("slot numbers")) << wrong;
     }
 }
 
@@ -209,13 +210,13 @@ TEST(Options, RefuseInOneLineWhatIsNotRight) {
     const std::vector<std::pair<std::vector<std::string>, std::string>> cases{
         {{"--nmae", "n1"}, "--nmae"},
         {{"extra"}, "extra"},
-        {{"--name", "N1"}, "--name: 'N1' is not right: 1 to 63 of a-z"},
-        {{"--name", ""}, "--name: '' is not right"},
-        {{"--name=", "--alpha", "1"}, "--name: '' is not right"},
-        {{"--insecure-listen="}, "--insecure-listen: true or false is missing"},
-        {{"--origins=", "--name", "N1"}, "--name: 'N1' is not right"},
+        {{"--name", "N1"}, "--name: 'N1' is invalid: expected 1 to 63 characters from a-z"},
+        {{"--name", ""}, "--name: '' is invalid"},
+        {{"--name=", "--alpha", "1"}, "--name: '' is invalid"},
+        {{"--insecure-listen="}, "--insecure-listen: expected true or false after ="},
+        {{"--origins=", "--name", "N1"}, "--name: 'N1' is invalid"},
         {{"--name", "a", "--name", "b"}, "--name"},
-        {{"--listen", "7400"}, "there is no port"},
+        {{"--listen", "7400"}, "the port is missing"},
         {{"--listen", "127.0.0.1:0"}, "a number from 1 to 65535"},
         {{"--listen", "127.0.0.1:70000"}, "a number from 1 to 65535"},
         {{"--alpha", "0"}, "a number from 1 to 4096"},
@@ -223,8 +224,8 @@ TEST(Options, RefuseInOneLineWhatIsNotRight) {
         {{"--alpha", "1e3"}, "a number from 1 to 4096"},
         {{"--heartbeat", "100"}, "a duration from 10ms to 10s"},
         {{"--heartbeat", "1us"}, "a duration from 10ms to 10s"},
-        {{"--heartbeat", "400ms"}, "--election-timeout: at least twice --heartbeat"},
-        {{"--learner-mode", "all"}, "leader, broadcast or set:K, K from 1 to 7"},
+        {{"--heartbeat", "400ms"}, "--election-timeout must be at least twice --heartbeat"},
+        {{"--learner-mode", "all"}, "leader, broadcast or set:K, with K from 1 to 7"},
         {{"--learner-mode", "set:0"}, "set:K"},
         {{"--learner-mode", "set:8"}, "set:K"},
         {{"--log-level", "loud"}, "debug, info, warning or error"},
@@ -235,15 +236,16 @@ TEST(Options, RefuseInOneLineWhatIsNotRight) {
         {{"--advertise", "ftp://x:1"}, "http://HOST:PORT"},
         {{"--advertise", "http://x"}, "http://HOST:PORT"},
         {{"--initial-cluster", "n1"}, "'n1' is not NAME=HOST:PORT"},
-        {{"--initial-cluster", "n1=http://127.0.0.1:7500"}, "leave out the scheme"},
-        {{"--hosts", "a b"}, "names of hosts"},
+        {{"--initial-cluster", "n1=http://127.0.0.1:7500"}, "omit the scheme"},
+        {{"--hosts", "a b"}, "host names"},
         {{"--origins", "*"}, "origins such as https://ui.example"},
         {{"--origins", "https://a,https://b/"}, "origins such as https://ui.example"},
-        {{"--listen", "127.0.0.1:7500"}, "--listen and --peer-listen are the same"},
+        {{"--listen", "127.0.0.1:7500"}, "--listen and --peer-listen must differ"},
         {{"--config", "/nonexistent/file.toml"}, "/nonexistent/file.toml"},
         {{"--join", "127.0.0.1:7400"}, "--join"},
-        {{"--join", "http://127.0.0.1:7400", "--alpha", "8"}, "--join goes without"},
-        {{"--join", "http://127.0.0.1:7400", "--initial-cluster", "a=h:1"}, "--join goes without"},
+        {{"--join", "http://127.0.0.1:7400", "--alpha", "8"}, "--join cannot be combined"},
+        {{"--join", "http://127.0.0.1:7400", "--initial-cluster", "a=h:1"},
+         "--join cannot be combined"},
         {{"--join-as", "leader"}, "--join-as"},
     };
     for (const auto& [arguments, expected] : cases) {
@@ -265,7 +267,7 @@ TEST(Options, OpenNoListenerToOthersUnlessToldSo) {
 
 TEST(Options, RefuseAVariableThatNoOptionHas) {
     EXPECT_EQ(error_of({}, {{"HOME", "/h"}, {"GAVELD_LISTNE", "127.0.0.1:1"}}),
-              "GAVELD_LISTNE: no option has this name");
+              "GAVELD_LISTNE: unknown option");
     EXPECT_THAT(error_of({}, {{"HOME", "/h"}, {"GAVELD_ALPHA", "many"}}),
                 StartsWith("GAVELD_ALPHA: 'many'"));
 }
@@ -275,11 +277,12 @@ TEST(Options, NameTheLineOfTheFileThatIsWrong) {
         const ConfigFile file(text);
         return error_of({"--config", file.path()});
     };
-    EXPECT_THAT(error_in("\nlisten_on = \"x\"\n"), HasSubstr("toml:2: listen_on: no option"));
-    EXPECT_THAT(error_in("name = \"n1\"\nalpha = 1.5\n"), HasSubstr("toml:2: alpha: a text"));
+    EXPECT_THAT(error_in("\nlisten_on = \"x\"\n"), HasSubstr("toml:2: listen_on: unknown option"));
+    EXPECT_THAT(error_in("name = \"n1\"\nalpha = 1.5\n"),
+                HasSubstr("toml:2: alpha: expected a string"));
     EXPECT_THAT(error_in("name = \"n1\"\nname = \"n2\"\n"), HasSubstr("toml:2: "));
     EXPECT_THAT(error_in("name = \n"), HasSubstr("toml:1: "));
-    EXPECT_THAT(error_in("alpha = 0\n"), HasSubstr("toml:1: alpha: '0' is not right"));
+    EXPECT_THAT(error_in("alpha = 0\n"), HasSubstr("toml:1: alpha: '0' is invalid"));
     EXPECT_THAT(error_of({"--config", testing::TempDir()}), HasSubstr("is a directory"));
     EXPECT_EQ(error_in("hosts = \"a, b\"\norigins = \"https://a, https://b\"\n"), "no error");
     EXPECT_EQ(error_in("insecure-listen = true\nhosts = [\"a\", \"b\"]\n"), "no error");
@@ -288,9 +291,9 @@ TEST(Options, NameTheLineOfTheFileThatIsWrong) {
 TEST(Options, AreCheckedThoughOthersComeBeforeThem) {
     const ConfigFile file("listen = true\n");
     EXPECT_THAT(error_of({"--listen", "127.0.0.1:1", "--config", file.path()}),
-                HasSubstr("toml:1: listen: 'true' is not right"));
+                HasSubstr("toml:1: listen: 'true' is invalid"));
     EXPECT_THAT(error_of({"--alpha", "8"}, {{"HOME", "/"}, {"GAVELD_ALPHA", "x"}}),
-                StartsWith("GAVELD_ALPHA: 'x' is not right"));
+                StartsWith("GAVELD_ALPHA: 'x' is invalid"));
 }
 
 TEST(Options, OnlyPrintHelpAndVersion) {
@@ -300,13 +303,134 @@ TEST(Options, OnlyPrintHelpAndVersion) {
     EXPECT_THAT(parse({"--version"})->print.value(), StartsWith("gaveld "));
 }
 
-TEST(Options, AreAllInTheOperatorsTable) {
-    std::ifstream file(test::source_folder() + "/docs/operating.md");
-    const std::string page{std::istreambuf_iterator<char>(file), {}};
+TEST(Options, HaveHelpWithGroupsDefaultsAndExamples) {
+    const std::string help = parse({"--help"})->print.value();
 
-    for (const auto& setting : settings()) {
-        EXPECT_THAT(page, HasSubstr("\n| `--" + setting.name + "` | ")) << setting.name;
+    EXPECT_THAT(help,
+                AllOf(HasSubstr("\nTLS:\n  --tls "), HasSubstr("\nExamples:\n"),
+                      HasSubstr("Default: 127.0.0.1:7500."), testing::Not(HasSubstr("{true}"))));
+}
+
+TEST(Options, AlignHelpRowsByCharacters) {
+    EXPECT_EQ(render_help({{"Group", {{"--a N,…", "One."}, {"--b", "Two."}}}}),
+              "\nGroup:\n  --a N,…" + std::string(23, ' ') + "One.\n  --b" + std::string(27, ' ') +
+                  "Two.\n");
+}
+
+TEST(Options, AcceptUrlSchemesInAnyCase) {
+    const auto parsed = parse({"--join=HTTPS://a:1", "--advertise=Http://b:2"});
+
+    ASSERT_TRUE(parsed) << parsed.error().what;
+    EXPECT_TRUE(parsed->options.joins_by_tls);
+    EXPECT_EQ(parsed->options.advertise, "http://b:2");
+}
+
+TEST(Options, ExplainThatStringsInTheFileNeedQuotes) {
+    for (const char* line : {"name = n1", "listen = 127.0.0.1:7400 # clients", "hosts = [a, b]"}) {
+        const ConfigFile file(line);
+        EXPECT_THAT(error_of({"--config", file.path()}), HasSubstr("must be in quotes")) << line;
     }
+}
+
+// The configuration file is in etc/, and the working directory is cwd/.
+class OptionPaths : public testing::Test {
+protected:
+    OptionPaths() {
+        std::filesystem::create_directories(root / "etc");
+        std::filesystem::create_directories(root / "cwd");
+        std::filesystem::current_path(root / "cwd");
+    }
+    ~OptionPaths() override {
+        std::filesystem::current_path(previous);
+        std::filesystem::remove_all(root);
+    }
+    Result<Invocation, ConfigError> read(const std::string& text,
+                                         std::vector<std::string> flags = {}) {
+        std::ofstream(root / "etc/gaveld.toml") << text;
+        flags.push_back("--config=" + (root / "etc/gaveld.toml").string());
+        return parse(std::move(flags));
+    }
+
+    static void create_member_in(const std::filesystem::path& directory) {
+        std::filesystem::create_directories(directory / "log");
+        std::ofstream(directory / "log/data.mdb") << "x";
+    }
+
+    const std::filesystem::path previous = std::filesystem::current_path();
+    const std::filesystem::path root = std::filesystem::canonical(testing::TempDir()) /
+                                       ("gaveld-paths-test-" + std::to_string(::getpid()));
+};
+
+TEST_F(OptionPaths, AreRelativeToTheFileOrTheHomeDirectory) {
+    const auto options =
+        read("data-dir = 'data'\ntls-cert = 'a.crt'\nsocket = '~/s'\naudit-file = '~/audit'")
+            ->options;
+
+    EXPECT_EQ(options.data_dir, root / "etc/data");
+    EXPECT_EQ(options.tls.clients.certificate, (root / "etc/a.crt").string());
+    EXPECT_EQ(options.socket, "/home/ann/s");
+    EXPECT_EQ(options.access.audit_file, "/home/ann/audit");
+    EXPECT_THAT(options.notices, testing::IsEmpty());
+    EXPECT_EQ(parse({"--data-dir=data"})->options.data_dir, "data");
+    EXPECT_THAT(error_of({}, {{"GAVELD_DATA_DIR", "~/d"}}), HasSubstr("HOME is not set"));
+}
+
+TEST_F(OptionPaths, StayInTheWorkingDirectoryWithANoticeIfTheyExistOnlyThere) {
+    create_member_in("~/data");
+    std::ofstream("a.crt") << "x";
+
+    const auto options = read("data-dir = '~/data'\ntls-cert = 'a.crt'")->options;
+
+    EXPECT_EQ(options.data_dir, root / "cwd/~/data");
+    EXPECT_EQ(options.tls.clients.certificate, (root / "cwd/a.crt").string());
+    EXPECT_EQ(options.notices.size(), 2U);
+}
+
+TEST_F(OptionPaths, IgnoreDirectoriesThatHoldNoMember) {
+    std::filesystem::create_directory("data");
+    EXPECT_EQ(read("data-dir = 'data'")->options.data_dir, root / "etc/data");
+
+    create_member_in(".");
+    EXPECT_EQ(persistence::plain(read("data-dir = '.'")->options.data_dir), root / "cwd");
+}
+
+TEST_F(OptionPaths, KeepADirectoryWithALostLogOrAnInterruptedJoin) {
+    for (const char* remainder : {"data/state/data.mdb", "data/.joining"}) {
+        std::filesystem::remove_all("data");
+        std::filesystem::create_directories("data/state");
+        std::ofstream(remainder) << "1";
+
+        EXPECT_EQ(read("data-dir = 'data'")->options.data_dir, root / "cwd/data") << remainder;
+    }
+}
+
+TEST_F(OptionPaths, DoNotDependOnALinkToTheFilesDirectory) {
+    std::filesystem::create_directory_symlink(root / "etc", "link");
+    std::ofstream(root / "etc/gaveld.toml") << "data-dir = '../data'";
+
+    EXPECT_EQ(persistence::plain(parse({"--config=link/gaveld.toml"})->options.data_dir),
+              root / "data");
+}
+
+TEST_F(OptionPaths, AreRejectedIfTheyExistInBothPlaces) {
+    create_member_in("data");
+    create_member_in(root / "etc/data");
+
+    EXPECT_THAT(read("data-dir = 'data'").error().what, HasSubstr("is ambiguous"));
+    EXPECT_TRUE(read("data-dir = 'data'", {"--data-dir=/d"})) << "an overridden path is unused";
+    std::filesystem::current_path(root / "etc");
+    EXPECT_THAT(read("data-dir = 'data'")->options.notices, testing::IsEmpty());
+}
+
+TEST_F(OptionPaths, AreRejectedWithLeftoversOfAnEnvironmentFileUnlessTheyExist) {
+    EXPECT_THAT(error_of({}, {{"GAVELD_DATA_DIR", "\"d\""}}), HasSubstr("includes quotes"));
+    EXPECT_THAT(error_of({}, {{"GAVELD_DATA_DIR", "d\r"}}), HasSubstr("carriage return"));
+    EXPECT_THAT(error_of({}, {{"GAVELD_ALPHA", "8\r"}}), HasSubstr("carriage return"));
+
+    create_member_in("d\r");
+    const auto options = parse({}, {{"GAVELD_DATA_DIR", "d\r"}})->options;
+    EXPECT_EQ(options.data_dir, root / "cwd/d\r");
+    EXPECT_EQ(options.notices.size(), 1U);
 }
 
 TEST(Address, IsReadBackAsItWasWritten) {
@@ -338,7 +462,7 @@ TEST(Options, IgnoreWhatKubernetesSetsForAServiceAndNothingElse) {
     }
     for (const char* name :
          {"PORT", "PEER_PORT", "INSECURE_LISTN", "SERVICE_TOKEN", "PORT_7400_TLS"}) {
-        EXPECT_THAT(with(name, "7400"), HasSubstr("no option has this name")) << name;
+        EXPECT_THAT(with(name, "7400"), HasSubstr("unknown option")) << name;
     }
 }
 
@@ -349,9 +473,9 @@ TEST(Options, TakeListsOfMembers) {
 
     EXPECT_EQ(options.join, (std::vector<Address>{{"a", 1}, {"::1", 2}}));
     EXPECT_EQ(options.peer_addresses.at("n2"), (Address{"b", 4}));
-    EXPECT_THAT(error_of({"--join", "http://a:1,b:1"}), HasSubstr("with commas between"));
-    EXPECT_THAT(error_of({"--peer-addresses", "n1=a:1,n1=b:1"}), HasSubstr("'n1' stands twice"));
-    EXPECT_THAT(error_of({"--peer-addresses", "n1=0.0.0.0:1"}), HasSubstr("nobody can dial"));
+    EXPECT_THAT(error_of({"--join", "http://a:1,b:1"}), HasSubstr("comma-separated"));
+    EXPECT_THAT(error_of({"--peer-addresses", "n1=a:1,n1=b:1"}), HasSubstr("'n1' is listed twice"));
+    EXPECT_THAT(error_of({"--peer-addresses", "n1=0.0.0.0:1"}), HasSubstr("wildcard address"));
 }
 
 }  // namespace

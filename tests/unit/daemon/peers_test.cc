@@ -238,7 +238,7 @@ TEST_P(RefusedHello, IsAnsweredWithTheReasonAndConnectsNobody) {
 
     EXPECT_FALSE(connected);
     EXPECT_THAT(log, HasSubstr(GetParam().name)) << "said on the side that refuses";
-    EXPECT_THAT(log, HasSubstr("refused by a member")) << "told to the other side";
+    EXPECT_THAT(log, HasSubstr("event=rejected-by-peer")) << "told to the other side";
     std::size_t lines = 0;
     for (const char c : log) lines += c == '\n';
     EXPECT_LE(lines, 6U) << "said once, not at each retry:\n" << log;
@@ -251,7 +251,7 @@ INSTANTIATE_TEST_SUITE_P(
         BadHello{"its alpha is", [](Peers::Options& o) { o.self.alpha = 8; }},
         BadHello{"its format level is",
                  [](Peers::Options& o) { o.self.format_level = statemachine::newest_level + 1; }},
-        BadHello{"calls itself member 1", [](Peers::Options& o) { o.self.member = 1; }}),
+        BadHello{"claims to be member 1", [](Peers::Options& o) { o.self.member = 1; }}),
     [](const auto& refusal) { return "Reason" + std::to_string(refusal.index); });
 
 TEST_F(PeersTest, WarnOfTheirOwnAddressOnlyWhereAMemberIsExpected) {
@@ -267,7 +267,7 @@ TEST_F(PeersTest, WarnOfTheirOwnAddressOnlyWhereAMemberIsExpected) {
         const std::string log = testing::internal::GetCapturedStderr();
 
         EXPECT_FALSE(connected);
-        EXPECT_THAT(log, testing::Not(HasSubstr("calls itself")));
+        EXPECT_THAT(log, testing::Not(HasSubstr("claims to be")));
         EXPECT_EQ(log.find("this member itself listens there") == std::string::npos, is_removed);
     }
 }
@@ -450,20 +450,20 @@ TEST_F(StrangersBytes, AreRefusedWhenTheFrameIsTooLargeForAHello) {
 }
 TEST_F(StrangersBytes, AreRefusedWhenTheHelloIsMalformed) {
     EXPECT_THAT(answer_to(encode_frame(FrameKind::hello, std::string(hello_payload_max, '\xFF'))),
-                HasSubstr("a malformed hello"));
+                HasSubstr("malformed handshake message"));
 }
 TEST_F(StrangersBytes, AreRefusedWhenABatchComesFirst) {
     std::string batch = batch_head(1);
     append_message(batch, proto::encode(heartbeat(1)));
     EXPECT_THAT(answer_to(encode_frame(FrameKind::batch, batch)),
-                HasSubstr("a batch before the hello"));
+                HasSubstr("message batch before the handshake"));
 }
 TEST_F(StrangersBytes, AreRefusedWhenAMessageIsMalformed) {
     std::string batch = batch_head(1);
     append_message(batch, "\xFF\xFF\xFF");
     EXPECT_THAT(answer_to(encode_frame(FrameKind::hello, proto::encode(hello_of(m2))) +
                           encode_frame(FrameKind::batch, batch)),
-                HasSubstr("a malformed message"));
+                HasSubstr("malformed message"));
 }
 TEST_F(StrangersBytes, AreNotReadBehindTheirOwnRefusal) {
     EXPECT_EQ(answer_to(encode_frame(FrameKind::refusal, "") +
@@ -471,7 +471,7 @@ TEST_F(StrangersBytes, AreNotReadBehindTheirOwnRefusal) {
               "");
 }
 TEST_F(StrangersBytes, AreNotWaitedForWithoutEnd) {
-    EXPECT_THAT(answer_to("\x01"), HasSubstr("no hello in time"));
+    EXPECT_THAT(answer_to("\x01"), HasSubstr("the peer handshake timed out"));
 }
 
 TEST_F(PeersTest, QueueNoMoreThanTheBudgetForAPeerThatDoesNotRead) {

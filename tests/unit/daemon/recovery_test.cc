@@ -1,4 +1,6 @@
 #include "daemon/recover/recovery.h"
+#include "daemon/options.h"
+#include "daemon/recover/next_steps.h"
 
 #include <gmock/gmock.h>
 #include <unistd.h>
@@ -7,6 +9,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <nlohmann/json.hpp>
+#include <sstream>
 
 #include "core/founding.h"
 #include "daemon/bootstrap.h"
@@ -202,7 +205,7 @@ TEST_F(RecoveryTest, SkipsWhatCannotBeDecodedOnlyWhereItIsTold) {
     EXPECT_EQ(recovery->state.applied(), 9U);
     EXPECT_EQ(value_of(recovery->state, "b"), "behind it");
     EXPECT_THAT(recovery->skipped, ElementsAre(Slot{7}, Slot{9}));
-    EXPECT_THAT(balance_of(*recovery).kept, Contains(HasSubstr("the command in slot 8, though")));
+    EXPECT_THAT(balance_of(*recovery).kept, Contains(HasSubstr("the command in slot 8, despite")));
     EXPECT_THAT(balance_of(*recovery).lost,
                 Contains(HasSubstr("the commands in slots 7,9, which")));
 }
@@ -291,7 +294,8 @@ TEST_F(RecoveryTest, TellsFoundingsApartWhoseStatesDoNotSayWhenTheyWere) {
     remember(log_of({.member = 1}), 3, {.incarnation = 7, .boot = 1});
     remember(log_of({.member = 2}), 3, {.incarnation = 8, .boot = 1});
 
-    EXPECT_THAT(refusal({one, two}), HasSubstr("2 clusters that were founded from the same list"));
+    EXPECT_THAT(refusal({one, two}),
+                HasSubstr("2 clusters that were bootstrapped with the same initial members"));
 }
 
 TEST_F(RecoveryTest, TakesNothingFromACopyOverTheDirectoryThatExposesIt) {
@@ -302,13 +306,13 @@ TEST_F(RecoveryTest, TakesNothingFromACopyOverTheDirectoryThatExposesIt) {
     remember(log_of({.member = 3}), 1, {.incarnation = 101, .boot = 2});
 
     EXPECT_EQ(recovered(look({copy, as_far})).best, 1U);
-    EXPECT_THAT(refusal({copy, behind}), HasSubstr("and yet goes further"));
-    EXPECT_THAT(refusal({copy, behind, as_far}), HasSubstr("and yet goes further"));
+    EXPECT_THAT(refusal({copy, behind}), HasSubstr("but has later commands"));
+    EXPECT_THAT(refusal({copy, behind, as_far}), HasSubstr("but has later commands"));
 
     log_of({.member = 3})
         .commit(std::vector<paxos::Record>{
             paxos::AcceptRecord{{9}, {{.round = 1, .member = {1}}, {}}}});
-    EXPECT_THAT(refusal({copy, behind}), HasSubstr("and yet goes further")) << "than the gap";
+    EXPECT_THAT(refusal({copy, behind}), HasSubstr("but has later commands")) << "than the gap";
 }
 
 TEST_F(RecoveryTest, LetsTheOperatorChooseWhereACopyHasRun) {
@@ -318,8 +322,8 @@ TEST_F(RecoveryTest, LetsTheOperatorChooseWhereACopyHasRun) {
     remember(log_of({.member = 2}), 1, {.incarnation = 101, .boot = 1, .run = 7});
     remember(log_of({.member = 3}), 1, {.incarnation = 101, .boot = 1, .run = 8});
 
-    EXPECT_THAT(refusal({copy, two}), HasSubstr("an older copy that was started again"));
-    EXPECT_THAT(refusal({two, three}), HasSubstr("the other a copy of it"));
+    EXPECT_THAT(refusal({copy, two}), HasSubstr("an outdated copy that was started again"));
+    EXPECT_THAT(refusal({two, three}), HasSubstr("the other to a copy of that member"));
     fs::copy(copy, scratch.path() / "again", fs::copy_options::recursive);
     EXPECT_THAT(refusal({scratch.path() / "again", copy, two}), HasSubstr("different histories"));
 }
@@ -329,7 +333,7 @@ TEST_F(RecoveryTest, TakesTwoCopiesThatBothRanForTwoHistories) {
     const auto twin = scratch.path() / "twin";
     fs::copy(one, twin, fs::copy_options::recursive);
     log_of({}).next_boot();
-    EXPECT_THAT(refusal({one, twin}), HasSubstr("are both of member 1"));
+    EXPECT_THAT(refusal({one, twin}), HasSubstr("both belong to member 1"));
 
     ASSERT_TRUE(LogStore::open({twin, small_map}, identity_of({})));
 
@@ -398,7 +402,7 @@ TEST_F(RecoveryTest, IsNeededWhereTooFewHaveWhatWasChosen) {
 
     EXPECT_FALSE(recovery.could_go_on);
     EXPECT_FALSE(recovery.nothing_chosen_is_lost);
-    EXPECT_THAT(balance_of(recovery).lost, Contains(HasSubstr("one is an older copy")));
+    EXPECT_THAT(balance_of(recovery).lost, Contains(HasSubstr("one is an outdated copy")));
 }
 
 TEST_F(RecoveryTest, ComparesWhatWasChosenBelowTheStates) {
@@ -406,7 +410,7 @@ TEST_F(RecoveryTest, ComparesWhatWasChosenBelowTheStates) {
     other[2] = put("a", "of another history");
 
     EXPECT_THAT(refusal({leave({.member = 1}), leave({.member = 2, .executed = 5}, other)}),
-                HasSubstr("different values were chosen in slot 3"));
+                HasSubstr("disagree on the command committed in slot 3"));
 }
 
 // Two of four are no majority, and yet every majority has one of them in it.
@@ -419,7 +423,7 @@ TEST_F(RecoveryTest, LosesNothingWhereTheLostAloneChoseNothing) {
     EXPECT_FALSE(both->could_go_on);
     EXPECT_TRUE(both->nothing_chosen_is_lost);
     EXPECT_THAT(balance_of(*both).lost,
-                ElementsAre(HasSubstr("nothing that was acknowledged"), HasSubstr("1 session")));
+                ElementsAre(HasSubstr("no acknowledged command"), HasSubstr("1 session")));
 
     EXPECT_FALSE(recover_from(look({one}), false)->nothing_chosen_is_lost);
 }
@@ -477,7 +481,7 @@ TEST_F(RecoveryTest, UsesNoStateThatAMajorityFoundWrong) {
 
     EXPECT_EQ(witnesses[recovery->best].folder, behind);
     EXPECT_EQ(recovery->state.applied(), 6U) << "its log is as good as any";
-    EXPECT_THAT(refusal({wrong}), HasSubstr("none of the directories has a state"));
+    EXPECT_THAT(refusal({wrong}), HasSubstr("none of the directories has a readable state"));
 }
 
 TEST_F(RecoveryTest, UsesWhatIsReadableOfADamagedDirectory) {
@@ -486,7 +490,7 @@ TEST_F(RecoveryTest, UsesWhatIsReadableOfADamagedDirectory) {
     const auto no_log = leave({.member = 2, .accepted = 3, .chosen = 3, .executed = 3});
     fs::remove(no_log / "log" / "journal");
     const auto witnesses = look({no_state, no_log});
-    EXPECT_THAT(witnesses[0].state_trouble, HasSubstr("damaged"));
+    EXPECT_THAT(witnesses[0].state_trouble, HasSubstr("corrupt"));
     EXPECT_THAT(witnesses[1].log_trouble, HasSubstr("missing"));
 
     const auto recovery = recover_from(witnesses, false);
@@ -506,8 +510,8 @@ TEST_F(RecoveryTest, SaysWhyDirectoriesDoNotGoTogether) {
     fs::copy(one, copy, fs::copy_options::recursive);
 
     EXPECT_THAT(refusal({one, foreign}), HasSubstr("belong to different clusters"));
-    EXPECT_THAT(refusal({one, copy}), HasSubstr("are both of member 1"));
-    EXPECT_THAT(refusal({one, two}), HasSubstr("hold different states of slot 6"));
+    EXPECT_THAT(refusal({one, copy}), HasSubstr("both belong to member 1"));
+    EXPECT_THAT(refusal({one, two}), HasSubstr("have different states at slot 6"));
 }
 
 TEST_F(RecoveryTest, SaysThatTwoLogsContradictEachOther) {
@@ -516,7 +520,7 @@ TEST_F(RecoveryTest, SaysThatTwoLogsContradictEachOther) {
     const auto one = leave({.member = 1, .executed = 5});
     const auto two = leave({.member = 2, .executed = 5}, other);
 
-    EXPECT_THAT(refusal({one, two}), HasSubstr("different values were chosen in slot 6"));
+    EXPECT_THAT(refusal({one, two}), HasSubstr("disagree on the command committed in slot 6"));
 }
 
 TEST(FirstRevision, IsFarBeyondAllThatIsKnown) {
@@ -577,15 +581,16 @@ TEST_F(RecoverCommand, ShowsWhatEachDirectoryKnowsAndWhatMayBeLost) {
 
     EXPECT_EQ(outcome.code, 0);
     EXPECT_THAT(outcome.err, IsEmpty());
-    EXPECT_THAT(outcome.out,
-                AllOf(HasSubstr("member     1 (n1), started 1 time"), HasSubstr("slot 3, hash "),
-                      HasSubstr("known up to slot 4"), HasSubstr("up to slot 6, above"),
-                      HasSubstr("no Gavel data is here"),
-                      HasSubstr("2 commands in slots 5 to 6, accepted but not known to be chosen"),
-                      HasSubstr("2 keys"),
-                      HasSubstr("1 session, 1 held lock, 0 places in queues, 0 ephemeral keys"),
-                      HasSubstr("what only 2 (n2), 3 (n3) knew"),
-                      HasSubstr("2023-11-14T22:13:20.000Z"), HasSubstr("--accept-loss 00c0ffee")));
+    EXPECT_THAT(
+        outcome.out,
+        AllOf(HasSubstr("member     1 (n1), started 1 time"), HasSubstr("slot 3, hash "),
+              HasSubstr("committed  up to slot 4"), HasSubstr("up to slot 6, not yet known"),
+              HasSubstr("no Gavel data found"),
+              HasSubstr("2 commands in slots 5 to 6, accepted but not known to be committed"),
+              HasSubstr("2 keys"),
+              HasSubstr("1 session, 1 held lock, 0 lock waiters, 0 ephemeral keys"),
+              HasSubstr("data known only to 2 (n2), 3 (n3):"),
+              HasSubstr("2023-11-14T22:13:20.000Z"), HasSubstr("--accept-loss 00c0ffee")));
 }
 
 TEST_F(RecoverCommand, TellsProgramsTheSame) {
@@ -609,7 +614,7 @@ TEST_F(RecoverCommand, FailsWhereThereIsNothingToGoOnFrom) {
     const Outcome outcome = run({"--data-dir", (scratch.path() / "nothing").string()});
 
     EXPECT_EQ(outcome.code, 1);
-    EXPECT_THAT(outcome.err, HasSubstr("none of the directories has a state"));
+    EXPECT_THAT(outcome.err, HasSubstr("none of the directories has a readable state"));
 }
 
 // LMDB follows some of what it reads: damage may be a signal, or one of its assertions.
@@ -630,7 +635,7 @@ TEST_F(RecoverCommand, EndsByItselfWhateverPageOfTheStateIsDamaged) {
             return WIFEXITED(status) && (WEXITSTATUS(status) <= 1 || WEXITSTATUS(status) == 70);
         };
         EXPECT_EXIT(std::exit(run_recover(std::vector<std::string>{"--data-dir", folder.string()})),
-                    by_itself, "^$|leave that directory out|has a state that can be read")
+                    by_itself, "^$|omit that directory|has a readable state")
             << "page " << at / page;
     }
 }
@@ -639,7 +644,7 @@ TEST_F(RecoverCommand, SaysToWaitThoughItKnowsNoSession) {
     const Outcome outcome = run(
         making(leave({.chosen = 1, .executed = 1}, std::vector(history().size(), put("a", "1")))));
 
-    EXPECT_THAT(outcome.out, HasSubstr("Wait until the longest TTL that anybody uses"))
+    EXPECT_THAT(outcome.out, HasSubstr("Wait until the longest TTL that any client uses"))
         << outcome.err;
 }
 
@@ -649,8 +654,8 @@ TEST_F(RecoverCommand, MakesAClusterOfOneBeyondAllThatTheOldOneGaveOut) {
     const Outcome outcome = run(making(known));
 
     EXPECT_EQ(outcome.code, 0) << outcome.err;
-    EXPECT_THAT(outcome.out,
-                AllOf(HasSubstr("member 4 (n1), alone in cluster"), HasSubstr("Wait until 30s")));
+    EXPECT_THAT(outcome.out, AllOf(HasSubstr("member 4 (n1), the only member of cluster"),
+                                   HasSubstr("Wait until 30s")));
     const LogStore log = LogStore::open({fresh, small_map}, std::nullopt).value();
     EXPECT_EQ(log.identity().member, 4U);
     EXPECT_NE(log.identity().cluster_id, old_cluster);
@@ -710,11 +715,11 @@ TEST_F(RecoverCommand, GivesEachClusterAnIdOfItsOwn) {
 TEST_F(RecoverCommand, WantsToHearWhichClustersLossIsAccepted) {
     const auto known = leave({}).string();
 
-    EXPECT_THAT(refused({"--data-dir", known}), HasSubstr("this needs --accept-loss 00c0ffee"));
+    EXPECT_THAT(refused({"--data-dir", known}), HasSubstr("add --accept-loss 00c0ffee"));
     EXPECT_THAT(refused({"--data-dir", known, "--accept-loss", "other"}),
-                HasSubstr("this is not cluster other"));
+                HasSubstr("does not belong to cluster other"));
     EXPECT_THAT(refused({"--data-dir", known, "--accept-loss", "other", "--force"}),
-                HasSubstr("this is not cluster other"));
+                HasSubstr("does not belong to cluster other"));
 }
 
 TEST_F(RecoverCommand, RefusesWhereAMajorityIsThere) {
@@ -731,7 +736,7 @@ TEST_F(RecoverCommand, RefusesADirectoryThatIsInUse) {
     const LogStore running = log_of({.member = 2});
 
     EXPECT_THAT(refused({"--data-dir", one, "--data-dir", two, "--accept-loss", old_cluster}),
-                AllOf(HasSubstr("in use by a gaveld, process"), HasSubstr("leave it out")));
+                AllOf(HasSubstr("in use by a gaveld, process"), HasSubstr("omit this directory")));
 }
 
 TEST_F(RecoverCommand, DoesNotAdviseToLeaveOutADirectoryOfANewerLevel) {
@@ -749,7 +754,7 @@ TEST_F(RecoverCommand, DoesNotAdviseToLeaveOutADirectoryOfANewerLevel) {
 
     EXPECT_THAT(
         refused({"--data-dir", one, "--data-dir", two.string(), "--accept-loss", old_cluster}),
-        AllOf(HasSubstr("use a version that knows it"), Not(HasSubstr("leave it out"))));
+        AllOf(HasSubstr("use a newer version"), Not(HasSubstr("omit this directory"))));
 }
 
 TEST_F(RecoverCommand, OverwritesNothing) {
@@ -758,10 +763,10 @@ TEST_F(RecoverCommand, OverwritesNothing) {
     persistence::write_file(fresh / "notes", "x");
 
     EXPECT_THAT(refused({"--data-dir", known.string(), "--accept-loss", old_cluster}),
-                HasSubstr("it holds 'notes'"));
+                HasSubstr("it contains 'notes'"));
     fresh = known;
     auto arguments = making(known);
-    EXPECT_THAT(run(arguments).err, HasSubstr("a member has this directory already"));
+    EXPECT_THAT(run(arguments).err, HasSubstr("already belongs to a member"));
 }
 
 TEST_F(RecoverCommand, RefusesWhileSomebodyAnswersForAnOldMemberUnlessForced) {
@@ -772,7 +777,7 @@ TEST_F(RecoverCommand, RefusesWhileSomebodyAnswersForAnOldMemberUnlessForced) {
     const auto known = leave({});
 
     EXPECT_THAT(refused({"--data-dir", known.string(), "--accept-loss", old_cluster}),
-                HasSubstr("somebody answers at " + address + ", the address of 2 (n2)"));
+                HasSubstr("a process responds at " + address + ", the address of 2 (n2)"));
 
     auto arguments = making(known);
     arguments.emplace_back("--force");
@@ -790,7 +795,7 @@ TEST_F(RecoverCommand, KnocksAtThoseWhoGovernUntilAChangeIsChosen) {
                   {AddMember{.name = "n4", .peer_address = "127.0.0.1:4"}, RemoveMember{2}}));
 
     EXPECT_THAT(refused({"--data-dir", known.string(), "--accept-loss", old_cluster}),
-                HasSubstr("somebody answers at " + address));
+                HasSubstr("a process responds at " + address));
 }
 
 // One lost message, and the change stands behind a gap: the others may have chosen both.
@@ -808,7 +813,7 @@ TEST_F(RecoverCommand, KnocksAtNewcomersWhoseAdditionStandsBehindAGap) {
             paxos::AcceptRecord{{4}, {{.round = 1, .member = {1}}, {change}}}});
 
     EXPECT_THAT(refused({"--data-dir", known.string(), "--accept-loss", old_cluster}),
-                HasSubstr("somebody answers at " + address));
+                HasSubstr("a process responds at " + address));
 }
 
 TEST_F(RecoverCommand, MakesTheClusterThoughNobodyReadsTheReport) {
@@ -821,7 +826,7 @@ TEST_F(RecoverCommand, MakesTheClusterThoughNobodyReadsTheReport) {
         std::exit(run_recover(making(known)));
     };
 
-    EXPECT_EXIT(unread(), testing::ExitedWithCode(1), "the new cluster was made all the same");
+    EXPECT_EXIT(unread(), testing::ExitedWithCode(1), "the new cluster was created nevertheless");
     EXPECT_TRUE(fs::exists(fresh / "state"));
 }
 
@@ -841,18 +846,66 @@ TEST_F(RecoverCommand, MakesNothingWithinAGivenDirectory) {
         const Outcome outcome = run(making(known));
 
         EXPECT_EQ(outcome.code, 2) << within;
-        EXPECT_THAT(outcome.err, HasSubstr("lies within " + known.string()));
+        EXPECT_THAT(outcome.err, HasSubstr("is inside " + known.string()));
         EXPECT_FALSE(fs::exists(within));
     }
     fresh = known / ".." / "beside";
     EXPECT_EQ(run(making(known)).code, 0);
 }
 
-TEST(RecoverReport, GivesAStartCommandThatIsAllowedToListen) {
-    EXPECT_THAT(how_to_start("new", {.peer_address = "10.0.0.1:7500"}),
-                HasSubstr(" --listen HOST:PORT --insecure-listen\n"));
-    EXPECT_THAT(how_to_start("new", {.peer_address = "127.0.0.1:7500"}),
-                HasSubstr(" --listen HOST:PORT\n"));
+// Parses each gaveld command of the text, as gaveld would after it was pasted into a shell.
+std::vector<Options> started_with(const std::string& text) {
+    std::vector<std::vector<std::string>> commands;
+    std::istringstream lines(text);
+    bool continues = false;
+    for (std::string line; std::getline(lines, line);) {
+        std::istringstream words(line);
+        std::string word;
+        if (!continues && !(words >> word && word == "gaveld")) continue;
+        if (!continues) commands.emplace_back();
+        while (words >> word && word != "\\") commands.back().push_back(word);
+        continues = line.ends_with('\\');
+    }
+    std::vector<Options> started;
+    for (const auto& command : commands) {
+        const auto parsed = parse_options(command, {});
+        EXPECT_TRUE(parsed) << parsed.error().what;
+        if (parsed) started.push_back(parsed->options);
+    }
+    return started;
+}
+
+TEST(RecoverReport, GivesValidStartCommandsWithAndWithoutTls) {
+    using Access = RecoveredAccess;
+    for (const char* peer : {"10.0.0.1:7500", "127.0.0.1:7400"}) {
+        for (const Access access :
+             {Access::off, Access::unrestricted, Access::restricted, Access::reset}) {
+            const auto started =
+                started_with(how_to_start("/new", {.name = "n1", .peer_address = peer}, access));
+
+            ASSERT_EQ(started.size(), 2U);
+            EXPECT_EQ(started[0].tls.clients.mode(), api::TlsMode::require);
+            EXPECT_EQ(started[0].tls.peers.mode(), api::TlsMode::require);
+            EXPECT_FALSE(started[0].insecure_listen);
+            EXPECT_EQ(started[1].insecure_listen, !is_loopback(started[1].listen));
+            for (const Options& options : started) {
+                EXPECT_EQ(options.socket, access == Access::off ? "" : "/new/gaveld.sock");
+                EXPECT_EQ(options.access.is_required,
+                          access == Access::restricted || access == Access::reset);
+            }
+        }
+    }
+}
+
+TEST(RecoverReport, SuggestsTheAccessOptionOnlyIfAccessControlWasEnabled) {
+    EXPECT_THAT(how_to_create("c", *statemachine::closed_book()),
+                HasSubstr("--accept-loss c --access keep\n"));
+    EXPECT_THAT(how_to_create("c", {}), testing::EndsWith("--accept-loss c\n"));
+}
+
+TEST(RecoverReport, QuotesPathsForTheShell) {
+    EXPECT_EQ(shell_word("/srv/n-1"), "/srv/n-1");
+    EXPECT_EQ(shell_word("ann's $data"), R"('ann'\''s $data')");
 }
 
 TEST(RecoverOptionsTest, AreRefusedInOneLine) {
@@ -862,25 +915,25 @@ TEST(RecoverOptionsTest, AreRefusedInOneLine) {
     };
     EXPECT_EQ(error_of({"--data-dir", "a", "--data-dir", "b"}), "no error");
     EXPECT_THAT(error_of({}), HasSubstr("either --data-dir"));
-    EXPECT_THAT(error_of({"--data-dir", ""}), HasSubstr("no name"));
+    EXPECT_THAT(error_of({"--data-dir", ""}), HasSubstr("path is empty"));
     EXPECT_THAT(error_of({"--data-dir", "a", "b"}), HasSubstr("b"));
     EXPECT_THAT(error_of({"--data-dir", "a", "-o", "xml"}), HasSubstr("text or json"));
     EXPECT_THAT(error_of({"--data-dir", "a", "--make-cluster", "b"}),
-                HasSubstr("needs --peer-address"));
+                HasSubstr("requires --peer-address"));
     EXPECT_THAT(error_of({"--data-dir", "a", "--make-cluster", "b", "--peer-address", "0.0.0.0:1"}),
-                HasSubstr("nobody can dial"));
+                HasSubstr("wildcard address"));
     EXPECT_THAT(error_of({"--data-dir", "a", "--make-cluster", "b", "--peer-address", "h"}),
                 HasSubstr("not HOST:PORT"));
     EXPECT_THAT(error_of({"--data-dir", "a", "--make-cluster", "b", "--peer-address",
                           std::string(251, 'h') + ":65535"}),
                 AllOf(HasSubstr("--peer-address"), HasSubstr("longer than 256 bytes")));
-    EXPECT_THAT(error_of({"--data-dir", "a", "--force"}), HasSubstr("go with --make-cluster"));
+    EXPECT_THAT(error_of({"--data-dir", "a", "--force"}), HasSubstr("require --make-cluster"));
     EXPECT_THAT(error_of({"--data-dir", "a", "--skip-slots", "7,x"}),
-                HasSubstr("'7,x' is not right: numbers of slots"));
+                HasSubstr("'7,x' is invalid: expected comma-separated slot numbers"));
     EXPECT_THAT(error_of({"--backup", "a", "--skip-slots", "7"}), HasSubstr("has no log"));
     EXPECT_THAT(error_of({"--data-dir", "a", "--make-cluster", "b", "--peer-address", "h:1",
                           "--name", "N"}),
-                HasSubstr("'N' is not right"));
+                HasSubstr("'N' is invalid"));
     std::vector<std::string> many;
     for (std::size_t i = 0; i <= data_dirs_max; ++i) many.insert(many.end(), {"--data-dir", "a"});
     EXPECT_THAT(error_of(many), HasSubstr("at most 32"));

@@ -34,7 +34,7 @@ TEST(TlsOptions, OpenThePeersPortToOthersOnlyWithRequiredTls) {
 
     EXPECT_EQ(refusal_of_words({listen, "--peer-cert=a", "--peer-ca=b"}), "");
     EXPECT_THAT(refusal_of_words({listen, "--peer-cert=a", "--peer-ca=b", "--peer-tls=prefer"}),
-                testing::HasSubstr("it also serves plain"));
+                testing::HasSubstr("plaintext connections are accepted"));
 }
 
 TEST(TlsOptions, AreRefusedWhereTheyWouldHaveNoEffect) {
@@ -44,9 +44,9 @@ TEST(TlsOptions, AreRefusedWhereTheyWouldHaveNoEffect) {
         EXPECT_NE(refusal_of_words({alone}), "") << alone;
     }
     EXPECT_THAT(refusal_of_words({"--tls-cert=a", "--tls-client=required"}),
-                testing::HasSubstr("--tls-client-ca: needed"));
+                testing::HasSubstr("--tls-client-ca is required"));
     EXPECT_THAT(refusal_of_words({"--join=http://a:1,https://b:1"}),
-                testing::HasSubstr("of one kind"));
+                testing::HasSubstr("either all http"));
 }
 
 TEST(Endings, AreToldTwoWeeksAheadOrInTheLastQuarter) {

@@ -88,7 +88,7 @@ TEST_F(DataDirectory, IsOpenOnce) {
 }
 
 TEST_F(DataDirectory, ThatIsNotThereNeedsAnIdentity) {
-    EXPECT_THAT(refusal(std::nullopt), HasSubstr("no Gavel data is here"));
+    EXPECT_THAT(refusal(std::nullopt), HasSubstr("no Gavel data found"));
     EXPECT_FALSE(fs::exists(data)) << "and nothing was made";
 }
 
@@ -105,8 +105,8 @@ TEST_F(DataDirectory, OfAnotherMemberIsRefusedAndLeftAlone) {
     other_alpha.alpha = 8;
 
     EXPECT_THAT(refusal(other_cluster), HasSubstr("belongs to cluster 00c0ffee, not to"));
-    EXPECT_THAT(refusal(other_name), HasSubstr("belongs to member 'n2' (number 2), not to"));
-    EXPECT_THAT(refusal(other_number), HasSubstr("belongs to member 'n2' (number 2), not to"));
+    EXPECT_THAT(refusal(other_name), HasSubstr("belongs to member 'n2' (ID 2), not to"));
+    EXPECT_THAT(refusal(other_number), HasSubstr("belongs to member 'n2' (ID 2), not to"));
     EXPECT_THAT(refusal(other_alpha), HasSubstr("alpha 512"));
     EXPECT_EQ(file_bytes(log_file), before);
 }
@@ -131,7 +131,7 @@ TEST_F(DataDirectory, OfANewerFormatIsRefusedAndLeftAlone) {
     }
     const std::string before = file_bytes(log_file);
 
-    EXPECT_THAT(refusal(), HasSubstr("format level 9, but this gaveld knows level 8"));
+    EXPECT_THAT(refusal(), HasSubstr("format level 9, but this gaveld supports levels up to 8"));
     EXPECT_THAT(refusal(std::nullopt), HasSubstr("format level 9"));
     EXPECT_EQ(file_bytes(log_file), before);
 }
@@ -206,7 +206,7 @@ TEST_F(DataDirectory, IsNotBegunBesideAFileNamedState) {
     fs::create_directories(data);
     write_file(data / "state", "of the union");
 
-    EXPECT_THAT(refusal(), HasSubstr("it holds 'state'"));
+    EXPECT_THAT(refusal(), HasSubstr("it contains 'state'"));
     EXPECT_FALSE(fs::exists(data / "log"));
 }
 
@@ -220,14 +220,14 @@ TEST_F(DataDirectory, WithATableOfAnotherKindIsRefused) {
         transaction.commit();
     }
 
-    EXPECT_THAT(refusal(), AllOf(HasSubstr("the kind of a table"), HasSubstr("join anew")));
+    EXPECT_THAT(refusal(), AllOf(HasSubstr("the type of a table"), HasSubstr("rejoin it")));
 }
 
 TEST_F(DataDirectory, IsNotMadeAnewBesideAState) {
     fs::create_directories(data / "state");
     write_file(data / "state" / "data.mdb", "something");
 
-    EXPECT_THAT(refusal(), HasSubstr("must not vote"));
+    EXPECT_THAT(refusal(), HasSubstr("has lost its votes"));
 }
 
 TEST_F(DataDirectory, WithABlankLogBesideItsStateIsRefusedAndKeepsItsJournal) {
@@ -236,8 +236,8 @@ TEST_F(DataDirectory, WithABlankLogBesideItsStateIsRefusedAndKeepsItsJournal) {
     write_file(log_file, "");
     const std::string journal = file_bytes(data / "log" / "journal");
 
-    EXPECT_THAT(refusal(), HasSubstr("must not vote"));
-    EXPECT_THAT(refusal(), HasSubstr("must not vote")) << "again";
+    EXPECT_THAT(refusal(), HasSubstr("has lost its votes"));
+    EXPECT_THAT(refusal(), HasSubstr("has lost its votes")) << "again";
     EXPECT_EQ(file_bytes(data / "log" / "journal"), journal);
 }
 
@@ -263,7 +263,7 @@ TEST_F(DataDirectory, ThatCannotBeMadeIsRefused) {
     EXPECT_THAT(refusal(), HasSubstr("Not a directory"));
 
     data = "/proc/gavel/data";
-    EXPECT_THAT(refusal(), HasSubstr("/proc/gavel: cannot be made"));
+    EXPECT_THAT(refusal(), HasSubstr("/proc/gavel: cannot be created"));
 }
 
 TEST_F(DataDirectory, CutOffInTheMiddleIsRefused) {
@@ -319,7 +319,7 @@ TEST_F(DataDirectory, WithADamagedIdentityIsRefused) {
     fill();
     ASSERT_GT(flip(log_file, "00c0ffee"), 0U);
 
-    EXPECT_THAT(refusal(), HasSubstr("whose it is"));
+    EXPECT_THAT(refusal(), HasSubstr("identity record"));
 }
 
 TEST_F(DataDirectory, WithADamagedTreeIsRefused) {
@@ -336,7 +336,7 @@ TEST_F(DataDirectory, WithoutItsJournalIsRefused) {
     fill();
     fs::remove(data / "log" / "journal");
 
-    EXPECT_THAT(refusal(), HasSubstr("must not vote"));
+    EXPECT_THAT(refusal(), HasSubstr("has lost its votes"));
 }
 
 // Each would pass for one in which everything has settled, and what it does not hold, acknowledged
@@ -354,7 +354,8 @@ TEST_F(DataDirectory, WithAJournalThatIsNotItsOwnOrWasSetBackIsRefused) {
         const std::string own = file_bytes(journal);
         const std::string tables = file_bytes(log_file);
         write_file(journal, content);
-        EXPECT_THAT(refusal(), AllOf(HasSubstr("journal"), HasSubstr("join anew, empty")));
+        EXPECT_THAT(refusal(), AllOf(HasSubstr("journal"),
+                                     HasSubstr("rejoin it with an empty data directory")));
         EXPECT_EQ(file_bytes(log_file), tables) << "left as it was";
         write_file(journal, own);
     };
@@ -505,7 +506,7 @@ TEST_F(DataDirectory, ThatWasRetiredStaysRefusedWhenTheNameOfThatMarkIsDamaged) 
     EXPECT_TRUE(open().value().try_to_retire({7}));
     ASSERT_GT(flip(log_file, "retired"), 0U);
 
-    EXPECT_THAT(refusal(), HasSubstr("name of a mark"));
+    EXPECT_THAT(refusal(), HasSubstr("metadata keys"));
 }
 
 TEST_F(DataDirectory, DoesNotGoBackToTheCommitBeforeItsLast) {
@@ -520,7 +521,7 @@ TEST_F(DataDirectory, DoesNotGoBackToTheCommitBeforeItsLast) {
     for (const auto& [at, wrong] :
          {std::pair(older, number(older) | 1U << 20U), std::pair(newer, number(older))}) {
         write_file(log_file, std::string(intact).replace(at, number_bytes, packed(wrong)));
-        EXPECT_THAT(refusal(), HasSubstr("number of a commit")) << wrong;
+        EXPECT_THAT(refusal(), HasSubstr("transaction number")) << wrong;
     }
 }
 
@@ -543,8 +544,8 @@ TEST_F(DataDirectory, OfLevelTwoForgetsNothingByACommitNumberThatIsOffByTwo) {
         for (const auto& [at, wrong] :
              {std::pair(older, number(older) + 2), std::pair(newer, number(newer) - 2)}) {
             write_file(log_file, std::string(intact).replace(at, number_bytes, packed(wrong)));
-            EXPECT_THAT(refusal(), HasSubstr("lack a commit")) << wrong;
-            EXPECT_THAT(Survivor::open(data).error().what, HasSubstr("lack a commit"));
+            EXPECT_THAT(refusal(), HasSubstr("lack a transaction")) << wrong;
+            EXPECT_THAT(Survivor::open(data).error().what, HasSubstr("lack a transaction"));
         }
         write_file(log_file, intact);
         EXPECT_EQ(open().value().recover({}).value().promised.round, 7U);
@@ -585,14 +586,14 @@ TEST_F(DataDirectory, ThatLostItsPromiseNeverVotesAgain) {
     fill();
     ASSERT_GT(flip(log_file, packed(promised.number())), 1U);
 
-    EXPECT_THAT(refusal(), AllOf(HasSubstr("promise"), HasSubstr("join anew")));
+    EXPECT_THAT(refusal(), AllOf(HasSubstr("promise"), HasSubstr("rejoin it")));
 }
 
 TEST_F(DataDirectory, ThatLostItsHighestAttemptNeverVotesAgain) {
     fill();
     ASSERT_GT(flip(log_file, packed(accepted_values.number())), 0U);
 
-    EXPECT_THAT(refusal(), HasSubstr("highest ballot tried"));
+    EXPECT_THAT(refusal(), HasSubstr("highest attempted ballot"));
 }
 
 using Storage = DataDirectory;
@@ -607,7 +608,8 @@ TEST_F(Storage, EndsTheProcessWhenItsMapIsFull) {
     };
 
     EXPECT_EXIT(fill_up(), ExitedWithCode(storage_exit_code),
-                "^gaveld: storage of the log failed to .*MDB_MAP_FULL.*larger one\\.\n$");
+                "^gaveld: the log storage failed to .*MDB_MAP_FULL.*larger --log-map-size or "
+                "--state-map-size\\.\n$");
 
     // What was committed before is all there, and a larger map lets it go on.
     LogStore log = LogStore::open({data, small_map}, std::nullopt).value();
@@ -628,7 +630,7 @@ TEST_F(Storage, EndsTheProcessWhenACommitFails) {
     };
 
     EXPECT_EXIT(write_beyond_the_limit(), ExitedWithCode(storage_exit_code),
-                "^gaveld: storage of the log failed to commit: .*start again\\.\n$");
+                "^gaveld: the log storage failed to commit: .*restart\\.\n$");
 
     EXPECT_THAT(open().value().recover({}).value().log, IsEmpty());
 }
@@ -667,7 +669,7 @@ TEST_F(Storage, OfTheStateEndsTheProcessToo) {
     };
 
     EXPECT_EXIT(fill_up(), ExitedWithCode(storage_exit_code),
-                "^gaveld: storage of the state failed to .*MDB_MAP_FULL");
+                "^gaveld: the state storage failed to .*MDB_MAP_FULL");
 
     const auto globals = StateStore::open({data, sample_identity(), small_map})
                              .value()

@@ -191,7 +191,7 @@ TEST_F(JournalTest, RefusesWhenABatchBeforeOthersIsLost) {
     damage(2 * Journal::block_bytes + 20);
     damage(3 * Journal::block_bytes + 20);
 
-    EXPECT_THAT(refusal(), HasSubstr("batch 2 cannot be read"));
+    EXPECT_THAT(refusal(), HasSubstr("batch 2 is unreadable"));
     EXPECT_EQ(refusal(2), "") << "what has settled is not missed";
 }
 
@@ -222,7 +222,7 @@ TEST_F(JournalTest, OfAnotherOwnerHoldsNothingReadable) {
 
 TEST_F(JournalTest, WithoutTheBatchThatSettledLastIsRefused) {
     EXPECT_EQ(refusal(0), "");
-    EXPECT_THAT(refusal(1), HasSubstr("batch 1 is not in it"));
+    EXPECT_THAT(refusal(1), HasSubstr("batch 1 is missing"));
 
     {
         Journal journal = open();
@@ -231,15 +231,15 @@ TEST_F(JournalTest, WithoutTheBatchThatSettledLastIsRefused) {
     }
     EXPECT_EQ(refusal(1), "");
     EXPECT_EQ(refusal(2), "");
-    EXPECT_THAT(refusal(3), HasSubstr("batch 3 is not in it"));
+    EXPECT_THAT(refusal(3), HasSubstr("batch 3 is missing"));
 }
 
 TEST_F(JournalTest, ThatIsMissingOrCutOffIsRefused) {
     fs::resize_file(file, Journal::half_bytes);
-    EXPECT_THAT(refusal(), HasSubstr("cut off"));
+    EXPECT_THAT(refusal(), HasSubstr("truncated"));
 
     fs::remove(file);
-    EXPECT_THAT(refusal(), HasSubstr("must not vote"));
+    EXPECT_THAT(refusal(), HasSubstr("has lost its votes"));
 }
 
 TEST_F(JournalTest, HoldsABatchOfTwoMebibytesWithItsHead) {

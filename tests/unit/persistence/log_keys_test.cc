@@ -99,7 +99,8 @@ TEST_F(LogWithGaps, IsRefusedWhicheverBitOfAKeyIsDamaged) {
     for (const std::uint64_t offset : offsets) {
         for (int bit = 0; bit < 64; ++bit) {
             damage_key(offset, std::uint64_t{1} << bit);
-            ASSERT_THAT(refusal(), HasSubstr("slot of a log entry")) << offset << ", bit " << bit;
+            ASSERT_THAT(refusal(), HasSubstr("index key of a log entry"))
+                << offset << ", bit " << bit;
             write_file(log_file, intact);
         }
     }
@@ -109,7 +110,7 @@ TEST_F(LogWithGaps, IsRefusedWhicheverBitOfAKeyIsDamaged) {
 TEST_F(LogWithGaps, IsRefusedWhenItsLastKeyLeadsFarAhead) {
     damage_key(11, 0x0101'0000'0000'0000);
 
-    EXPECT_THAT(refusal(), HasSubstr("slot of a log entry"));
+    EXPECT_THAT(refusal(), HasSubstr("index key of a log entry"));
 }
 
 // The next pieces would get the numbers of those that are there.
@@ -120,7 +121,7 @@ TEST_F(LogWithGaps, IsRefusedWhenTheKeyOfItsLastPieceIsTooLow) {
     ASSERT_NE(at, std::string::npos);
     write_key(at + 2, 0);
 
-    EXPECT_THAT(refusal(), HasSubstr("slot of a log entry"));
+    EXPECT_THAT(refusal(), HasSubstr("index key of a log entry"));
 }
 
 TEST_F(LogWithGaps, IsNoWitnessForARecoveryWithADamagedKey) {
@@ -130,7 +131,7 @@ TEST_F(LogWithGaps, IsNoWitnessForARecoveryWithADamagedKey) {
     const auto log = Survivor::open(data).value().read_log(std::nullopt);
 
     ASSERT_FALSE(log);
-    EXPECT_THAT(log.error().what, HasSubstr("slot of a log entry"));
+    EXPECT_THAT(log.error().what, HasSubstr("index key of a log entry"));
 }
 
 TEST_F(LogWithGaps, GoesOnWhenOnlyValuesAreDamaged) {
@@ -149,7 +150,8 @@ TEST_F(LogWithGaps, EndsAtACutThatAKeyWouldStopForGood) {
         log.cut({base + 7});
     };
 
-    EXPECT_EXIT(cut_after_damage(), ExitedWithCode(storage_exit_code), "failed to cut.*join anew");
+    EXPECT_EXIT(cut_after_damage(), ExitedWithCode(storage_exit_code),
+                "failed to truncate.*rejoin it");
 }
 
 TEST_F(LogWithGaps, CallsAnEntryDamagedThatNoSearchFindsAndIsRefusedAfterwards) {
@@ -160,7 +162,7 @@ TEST_F(LogWithGaps, CallsAnEntryDamagedThatNoSearchFindsAndIsRefusedAfterwards) 
         EXPECT_TRUE(log.is_damaged(hidden)) << "or who lacks it waits for ever";
     }
 
-    EXPECT_THAT(refusal(), HasSubstr("slot of a log entry"));
+    EXPECT_THAT(refusal(), HasSubstr("index key of a log entry"));
 }
 
 }  // namespace

@@ -468,7 +468,7 @@ TEST_F(Log, ThatWasCutBeyondTheStateIsRefused) {
     log.commit(chosen_slots(9));
     log.cut({5});
 
-    EXPECT_THAT(log.recover({4}).error().what, testing::HasSubstr("set back"));
+    EXPECT_THAT(log.recover({4}).error().what, testing::HasSubstr("missing or outdated"));
 }
 
 TEST_F(Log, RemembersTheOthersOverARestart) {
@@ -587,7 +587,7 @@ TEST_F(Log, OfAStateThatDivergedIsNotOpenedAgain) {
     }
 
     EXPECT_THAT(LogStore::open({folder.path(), small_map}, sample_identity()).error().what,
-                testing::HasSubstr("its state at slot 2048 was not that of the other members"));
+                testing::HasSubstr("state at slot 2048 differed from that of the other members"));
 }
 
 TEST(PackedRuns, AreAtMost32) {

@@ -219,7 +219,7 @@ TEST_F(MergeInPlace, IsRefusedWithoutOneOfItsFiles) {
         EXPECT_FALSE(store().go_back(1, 2)) << name;
 
         write_file(path_of(name), sound.substr(0, sound.size() - 1));
-        EXPECT_THAT(refusal_of(open()), testing::HasSubstr(name + " is damaged"));
+        EXPECT_THAT(refusal_of(open()), testing::HasSubstr(name + " is corrupt"));
         EXPECT_FALSE(store().go_back(1, 2)) << name;
         write_file(path_of(name), sound);
     }

@@ -104,7 +104,7 @@ TEST_F(RowLoading, NoticesDamageInEachStretch) {
 
     for (std::streamoff at = 0; at < 9'000'000; at += 1'000'000) {
         flip(at);
-        EXPECT_THAT(refusal_of(open()), testing::HasSubstr("is damaged")) << at;
+        EXPECT_THAT(refusal_of(open()), testing::HasSubstr("is corrupt")) << at;
         flip(at);
     }
     EXPECT_EQ(refusal_of(open()), "");

@@ -229,7 +229,7 @@ TEST_F(StateInFiles, NoticesEachDamagedByteAndEachShorterFile) {
         for (const std::string& damaged : {flipped, sound.substr(0, at)}) {
             write_file(path_of("1-1.rows"), damaged);
             const auto state = StateStore::open_to_read(folder.path()).value();
-            ASSERT_THAT(refusal_of(state), HasSubstr("file 1-1.rows is damaged")) << at;
+            ASSERT_THAT(refusal_of(state), HasSubstr("file 1-1.rows is corrupt")) << at;
             const auto snapshot = state.snapshot();
             ASSERT_TRUE(!snapshot || !(*snapshot)->read({}, 1'000)) << at;
         }
@@ -241,14 +241,14 @@ TEST_F(StateInFiles, RefusesAFileUnderAnotherNameOrOfAnotherMember) {
     commit({{"a", 2}});
     const std::string first = file_bytes(path_of("1-1.rows"));
     write_file(path_of("2-2.rows"), first);
-    EXPECT_THAT(refusal_of(open()), HasSubstr("file 2-2.rows is damaged"));
+    EXPECT_THAT(refusal_of(open()), HasSubstr("file 2-2.rows is corrupt"));
 
     close();
     std::filesystem::remove_all(path_of(""));
     ++owner.incarnation;
     open();
     write_file(path_of("1-1.rows"), first);
-    EXPECT_THAT(refusal_of(open()), HasSubstr("file 1-1.rows is damaged"));
+    EXPECT_THAT(refusal_of(open()), HasSubstr("file 1-1.rows is corrupt"));
 }
 
 TEST_F(StateInFiles, GoesBackBeforeADamagedFileOnlyIfTheLogHoldsTheRest) {
@@ -314,7 +314,7 @@ TEST_F(StateInFiles, AsksForAllRowsWhenAMergeMeetsDamage) {
 
     tidy();
 
-    EXPECT_EQ(store().damage(), "the state's file 1-1.rows is damaged");
+    EXPECT_EQ(store().damage(), "1-1.rows");
     commit({{"k0", 2}});  // One may be on its way.
     ASSERT_TRUE(store().wants_all_rows(1'000));
     EXPECT_FALSE(store().wants_all_rows(1ULL << 60U)) << "no volume has room for these rows";
@@ -507,7 +507,7 @@ TEST_F(StateOnItsWayToFiles, MakesNoRemovedFolderAnewForALaterMark) {
 TEST_F(StateOnItsWayToFiles, StaysInItsTablesWhenARowIsDamaged) {
     ASSERT_GT(flip(path_of("data.mdb"), "vvvvvvv"), 0U);
 
-    EXPECT_THAT(store().tidy().value_or(StorageError{}).what, HasSubstr("is damaged"));
+    EXPECT_THAT(store().tidy().value_or(StorageError{}).what, HasSubstr("is corrupt"));
 
     EXPECT_FALSE(store().is_in_files());
     EXPECT_FALSE(store().wants_tidying());

@@ -478,7 +478,7 @@ TEST_F(State, WithADamagedRowIsNotHandedOn) {
         const auto piece = state.snapshot().value()->read({}, 1'000);
 
         ASSERT_FALSE(piece.has_value()) << before;
-        EXPECT_THAT(piece.error().what, HasSubstr("table 'keys' is damaged"));
+        EXPECT_THAT(piece.error().what, HasSubstr("table 'keys' is corrupt"));
         EXPECT_FALSE(state.load([](const Row&) {}).has_value());
     }
 }
@@ -525,7 +525,7 @@ TEST_F(State, OfAnotherOwnerIsRefused) {
 
     const auto opened = StateStore::open({folder.path(), stranger, state_map});
 
-    EXPECT_THAT(opened.error().what, HasSubstr("but the log beside it does not"));
+    EXPECT_THAT(opened.error().what, HasSubstr("but the log in the same data directory does not"));
 }
 
 TEST_F(State, WithADamagedRowSaysWhichAndGivesNoGlobals) {
@@ -535,7 +535,7 @@ TEST_F(State, WithADamagedRowSaysWhichAndGivesNoGlobals) {
 
     const auto globals = store().load([](const Row&) {});
 
-    EXPECT_THAT(globals.error().what, HasSubstr("row 2 of the state's table 'keys' is damaged"));
+    EXPECT_THAT(globals.error().what, HasSubstr("row 2 of the state table 'keys' is corrupt"));
 }
 
 TEST_F(State, WithDamagedGlobalsSaysSo) {
@@ -543,7 +543,7 @@ TEST_F(State, WithDamagedGlobalsSaysSo) {
     store().commit({}, {.applied = 1, .epochs = {{1, 1, {{1, marker, marker, Role::voter}}}}});
     ASSERT_GT(flip(folder.path() / "state" / "data.mdb", marker), 0U);
 
-    EXPECT_THAT(store().load([](const Row&) {}).error().what, HasSubstr("globals are damaged"));
+    EXPECT_THAT(store().load([](const Row&) {}).error().what, HasSubstr("metadata is corrupt"));
 }
 
 TEST_F(State, IsNotChangedByBeingOpenedAndRead) {

@@ -157,9 +157,9 @@ TEST_F(SurvivorTest, IsNotReadWhileAMemberUsesIt) {
 }
 
 TEST_F(SurvivorTest, IsNothingWhereNoMemberWas) {
-    EXPECT_THAT(refusal(), HasSubstr("no Gavel data is here"));
+    EXPECT_THAT(refusal(), HasSubstr("no Gavel data found"));
     fs::create_directories(data);
-    EXPECT_THAT(refusal(), HasSubstr("no Gavel data is here"));
+    EXPECT_THAT(refusal(), HasSubstr("no Gavel data found"));
     fs::create_directories(data / "log");
     write_file(data / "log" / "data.mdb", std::string(8'192, 'x'));
     EXPECT_THAT(refusal(), HasSubstr("not a Gavel data directory"));
@@ -173,7 +173,7 @@ TEST_F(SurvivorTest, GivesItsStateWhenItsLogIsDamaged) {
 
     EXPECT_EQ(survivor.identity(), sample_identity());
     EXPECT_THAT(keys_of(survivor), ElementsAre("k"));
-    EXPECT_THAT(survivor.read_log(Survivor::State{}).error().what, HasSubstr("journal is blank"));
+    EXPECT_THAT(survivor.read_log(Survivor::State{}).error().what, HasSubstr("journal is empty"));
 }
 
 TEST_F(SurvivorTest, GivesItsLogWhenItsStateIsDamaged) {
@@ -182,7 +182,7 @@ TEST_F(SurvivorTest, GivesItsLogWhenItsStateIsDamaged) {
 
     const Survivor survivor = Survivor::open(data).value();
 
-    EXPECT_THAT(survivor.load_state([](const Row&) {}).error().what, HasSubstr("is damaged"));
+    EXPECT_THAT(survivor.load_state([](const Row&) {}).error().what, HasSubstr("is corrupt"));
     EXPECT_THAT(survivor.read_log(std::nullopt).value().durable.log, testing::SizeIs(4));
 }
 
@@ -202,7 +202,8 @@ TEST_F(SurvivorTest, HasNoStateThatIsOlderThanWhatItsLogCut) {
 
     const Survivor survivor = Survivor::open(data).value();
 
-    EXPECT_THAT(survivor.load_state([](const Row&) {}).error().what, HasSubstr("set back"));
+    EXPECT_THAT(survivor.load_state([](const Row&) {}).error().what,
+                HasSubstr("missing or outdated"));
     EXPECT_THAT(survivor.read_log(std::nullopt).value().durable.log, testing::SizeIs(2));
 }
 
@@ -216,7 +217,7 @@ TEST_F(SurvivorTest, HasNoStateOfAnotherMemberThanItsLog) {
     const Survivor survivor = Survivor::open(data).value();
 
     EXPECT_THAT(survivor.load_state([](const Row&) {}).error().what,
-                HasSubstr("belongs to another member"));
+                HasSubstr("belong to different members"));
 }
 
 TEST_F(SurvivorTest, TellsWhyNoStartServesIt) {
@@ -287,7 +288,7 @@ TEST_F(NewMemberTest, BeginsWithTheStateAndNoLogBelowIt) {
 TEST_F(NewMemberTest, IsNotMadeWhereThereIsAMember) {
     LogStore::open({data, small_map}, sample_identity()).value();
 
-    EXPECT_THAT(refusal(), HasSubstr("a member has this directory already"));
+    EXPECT_THAT(refusal(), HasSubstr("already belongs to a member"));
 }
 
 TEST_F(NewMemberTest, IsNotMadeAmongForeignFiles) {
@@ -304,15 +305,15 @@ TEST_F(NewMemberTest, IsNobodyWhenItsMakingWasCutShort) {
 
     EXPECT_TRUE(LogStore::open({data, small_map}, std::nullopt).error().nothing_there);
     EXPECT_THAT(LogStore::open({data, small_map}, sample_identity()).error().what,
-                HasSubstr("holds a member's state but not its log"));
-    EXPECT_THAT(refusal(), HasSubstr("holds a member's state but not its log"));
+                HasSubstr("contains a member's state but not its log"));
+    EXPECT_THAT(refusal(), HasSubstr("contains a member's state but not its log"));
 }
 
 TEST_F(NewMemberTest, IsNotMadeBesideFilesOfRows) {
     fs::create_directories(data / "state");
     write_file(data / "state/1-1.rows", "of another member");
 
-    EXPECT_THAT(refusal(), HasSubstr("holds a member's state but not its log"));
+    EXPECT_THAT(refusal(), HasSubstr("contains a member's state but not its log"));
     EXPECT_FALSE(LogStore::open({data, small_map}, sample_identity()));
     EXPECT_FALSE(fs::exists(data / "log"));
 }

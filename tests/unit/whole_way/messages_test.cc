@@ -91,9 +91,10 @@ paxos::Promise promise(Edges& edges) {
     return made;
 }
 
-std::vector<std::string> alarms(Edges& edges) {
-    std::vector<std::string> made(edges.size(told_alarms_max));
-    for (std::string& alarm : made) alarm = edges.text(alarm_bytes_max);
+std::vector<Alarm> alarms(Edges& edges) {
+    std::vector<Alarm> made(edges.size(told_alarms_max));
+    for (Alarm& alarm : made)
+        alarm.values = {{"text", edges.text(alarm_bytes_max)}, {"number", edges.number()}};
     return made;
 }
 
@@ -181,6 +182,9 @@ PeerMessage draw(std::size_t kind, Edges& edges) {
             return Condition{edges.either(), 65'535,         edges.number(),
                              edges.number(), edges.number(), edges.number(),
                              edges.number(), edges.number(), alarms(edges)};
+        case 25:
+            return BootstrapBase{edges.either(), edges.number(), edges.text(label_bytes_max),
+                                 edges.text(label_bytes_max)};
         default:
             return HandOverAsk{edges.either() ? std::uint16_t{0} : std::uint16_t{65'535},
                                edges.either()};

@@ -31,7 +31,7 @@ function startWorker() {
         const keepers = new Keepers((key, order) => worker.postMessage({now: performance.now(), key, order}));
         const fail = () => {
             worker.terminate();
-            reject(new Error('the worker has failed'));
+            reject(new Error('the keep-alive worker failed'));
             keepers.fail();
         };
         const timer = after(STARTING, fail);
@@ -58,12 +58,12 @@ function withoutWorker() {
 
 /** @param {ClientOptions} options */
 function settings({endpoints, token, tokenFile, ca, cert, certKey}) {
-    if (tokenFile || ca || cert || certKey) throw new TypeError('a browser reads no files');
+    if (tokenFile || ca || cert || certKey) throw new TypeError('tokenFile, ca, cert and certKey are not supported in a browser');
     const {protocol, hostname, port} = globalThis.location ?? {};
     const scheme = protocol === 'https:' ? 'https' : 'http';
     endpoints ??= hostname ? `${hostname}:${port || {http: 80, https: 443}[scheme]}` : [];
     const parsed = parseEndpoints(endpoints, scheme, Boolean(token));
-    if (parsed.some((each) => each.scheme === 'unix')) throw new TypeError('a browser reaches no Unix socket');
+    if (parsed.some((each) => each.scheme === 'unix')) throw new TypeError('Unix sockets are not supported in a browser');
     return {endpoints: parsed, token};
 }
 

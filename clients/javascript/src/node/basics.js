@@ -51,7 +51,7 @@ function transport(settings) {
                 request.on('error', fail).on('close', onAbort(signal, () => fail(signal.reason)));
                 request.on('socket', (socket) => {
                     if (!socket.connecting) return;
-                    const timer = idlyAfter(CONNECTING, () => socket.connecting && fail(new Error('no connection')));
+                    const timer = idlyAfter(CONNECTING, () => socket.connecting && fail(new Error('connection timed out')));
                     request.on('close', () => clearTimeout(timer));
                 });
                 request.on('response', (response) => {
@@ -115,7 +115,7 @@ function authorization({token, tokenFile}) {
         // Editors and shells of Windows save a byte order mark, and some UTF-16.
         if (saved[0] === 0xfe && saved.length % 2 === 0) saved.swap16();
         token = saved.toString(saved[0] === 0xff ? 'utf16le' : 'utf8').trim();
-        if (!isToken(token)) throw new GavelError('bad-file', `${tokenFile} holds more than a token`);
+        if (!isToken(token)) throw new GavelError('bad-file', `${tokenFile} must contain only an access token, on one line`);
     }
     return token ? {Authorization: `Bearer ${token}`} : {};
 }

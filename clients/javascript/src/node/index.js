@@ -68,7 +68,7 @@ function settings({endpoints, token, tokenFile, ca, cert, certKey}) {
     [tokenFile, ca, cert, certKey] = [tokenFile, ca, cert, certKey].map((path) => path && absolute(path));
     const hasTls = Boolean(ca || cert);
     if (endpoints === undefined && environment('GAVEL_CLUSTER')) {
-        throw new TypeError('GAVEL_CLUSTER is only for the command line: give the endpoints');
+        throw new TypeError('client libraries do not support GAVEL_CLUSTER: pass the endpoints');
     }
     endpoints ??= environment('GAVEL_ENDPOINTS')
         ?? (!hasTls && existsSync(OWN_SOCKET) ? `unix:${OWN_SOCKET}` : '127.0.0.1');

@@ -1,5 +1,3 @@
-#include "core/plight.h"
-
 #include <gmock/gmock.h>
 
 #include "tests/unit/core/core_cluster.h"
@@ -7,25 +5,7 @@
 namespace gavel::core {
 namespace {
 
-TEST(Plight, FitsIntoAFullReportAndLeavesItsNewestHashes) {
-    using enum VolumeState;
-    for (const Plight plight : {Plight{roomy, false}, Plight{roomy, true},
-                                Plight{short_of_room, false}, Plight{unwritable, true}}) {
-        proto::MemberReport report;
-        for (std::uint64_t at = proto::state_hashes_max; at > 0; --at)
-            report.hashes.push_back({at * HashBook::every_slots, at});
-
-        add_to(report, plight);
-
-        EXPECT_EQ(report.hashes.size(), proto::state_hashes_max);
-        EXPECT_EQ(report.hashes.back().slot == volume_state_slot, plight.volume != roomy);
-        EXPECT_EQ(take_plight(report), plight);
-        EXPECT_EQ(report.hashes.front().hash, proto::state_hashes_max);
-        EXPECT_GE(report.hashes.back().slot, HashBook::every_slots);
-    }
-}
-
-TEST(Plight, IsAssumedOfAMemberThatLacksWhatWasCut) {
+TEST(SnapshotNeed, IsAssumedOfAMemberThatLacksWhatWasCut) {
     CoreCluster cluster(3);
     Core& leader = cluster.core(cluster.leader());
     const auto other = cluster.follower();
@@ -37,7 +17,7 @@ TEST(Plight, IsAssumedOfAMemberThatLacksWhatWasCut) {
     }
 }
 
-TEST(Plight, IsNoLongerAssumedOnceAMemberHasLearnedFromALongerLog) {
+TEST(SnapshotNeed, IsNoLongerAssumedOnceAMemberHasLearnedFromALongerLog) {
     CoreCluster cluster(3);
     cluster.run_for(2'000);
     const auto leader = cluster.leader();
@@ -57,7 +37,7 @@ TEST(Plight, IsNoLongerAssumedOnceAMemberHasLearnedFromALongerLog) {
     EXPECT_FALSE(third.status().members.at(away - 1U).needs_snapshot);
 }
 
-TEST(Plight, KeepsANewcomerFromItsVote) {
+TEST(SnapshotNeed, KeepsANewcomerFromItsVote) {
     CoreCluster cluster(3);
     const auto leader = cluster.leader();
     cluster.change(leader, {statemachine::AddMember{

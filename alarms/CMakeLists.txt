@@ -1,0 +1,1 @@
+gavel_room(alarms gavel-base)

@@ -1,0 +1,38 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "alarms/alarm.h"
+
+namespace gavel {
+
+// What an alarm is about: the whole cluster, the member that raises it, or another member.
+enum class AlarmScope : std::uint8_t { cluster, self, peer };
+
+struct AlarmDefinition {
+    AlarmCode code;
+    std::string_view name;  // Part of the API, so it never changes.
+    AlarmScope scope;
+    AlarmSeverity severity;    // Usage alarms turn critical close to their limit.
+    std::string_view message;  // A template; see fill_alarm_template().
+    std::string_view advice;
+};
+
+std::span<const AlarmDefinition> alarm_catalogue();
+const AlarmDefinition& definition_of(AlarmCode code);
+std::optional<AlarmCode> alarm_code_named(std::string_view name);
+
+std::string_view severity_name(AlarmSeverity severity);
+std::optional<AlarmSeverity> severity_named(std::string_view name);
+
+// Replaces {name} or {#name} with the alarm's value of that name, and {member} with its member.
+std::string fill_alarm_template(std::string_view pattern, const Alarm& alarm);
+
+// Returns the alarm's message for people.
+std::string alarm_message(const Alarm& alarm);
+
+}  // namespace gavel

@@ -1,0 +1,28 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+// The layout of `gaveld --help` and `gaveld recover --help`.
+namespace gavel::daemon {
+
+struct HelpRow {
+    std::string term{};  // For example "--listen HOST:PORT".
+    std::string text{};
+};
+
+struct HelpGroup {
+    std::string title{};
+    std::vector<HelpRow> rows{};
+};
+
+// Breaks the text into lines of at most `width` bytes, each beginning with `prefix`.
+std::string wrap_text(std::string_view text, std::string_view prefix, std::size_t width);
+
+// Returns each group after an empty line. All descriptions start in the same column; a term that
+// is too long for that has a line of its own.
+std::string render_help(const std::vector<HelpGroup>& groups);
+
+}  // namespace gavel::daemon
