@@ -50,7 +50,7 @@ nav:
       - Metrics: reference/metrics.md
       - Log events: reference/log-events.md
       - glossary.md
-      - changelog.md
+      - release-notes.md
   - Explanation:
       - concepts.md
       - performance.md

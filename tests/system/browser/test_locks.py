@@ -119,4 +119,5 @@ def test_a_link_of_another_cluster_is_reported_and_the_clock_changes_its_zone(ru
         tab.type(Keys.ENTER)
         tab.sees('GMT+9')
         tab.go('locks/a?cluster=0badc0de', 'Different cluster.', 'Held by one')
-        assert tab.is_dead('Force release…')
+        # The banner appears before the view is loaded again.
+        await_that('changes are disabled', lambda: 'Force release…' in tab.text('button:disabled'))

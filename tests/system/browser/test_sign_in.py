@@ -69,7 +69,7 @@ def test_access_control_may_come_while_the_page_is_open(run: Run) -> None:
         cluster.start()
         tab.go('', 'All 3 members are healthy')
         cluster.switch_on()
-        tab.sees('Identity: anonymous', 'anonymous access is unrestricted')
+        tab.sees('Identity: anonymous', 'Anonymous access is unrestricted')
         tab.press('Sign in')
         sign_in(tab, 'wrong')
         tab.sees('The access token is not valid')

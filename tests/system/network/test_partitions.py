@@ -79,7 +79,7 @@ def test_a_leader_may_neither_stop_nor_go_while_its_followers_are_apart(run: Run
         await_that('it is known', lambda: b'unheard_by' in leader.ask('GET', '/v1/members').body, 40)
         for words in ['can-stop'], ['rm', '--dry-run', leader.name]:
             code, said = fleet.gavel('member', *words, urls=[leader.url])
-            assert code != 0 and ') cannot reach' in said, said
+            assert code != 0 and ' cannot reach ' in said, said
         fleet.do('member', 'rm', '--dry-run', third.name, urls=[leader.url])
         fleet.network.heal()
         await_that('it may stop', lambda: fleet.gavel('member', 'can-stop', urls=[leader.url])[0] == 0)

@@ -84,7 +84,8 @@ def test_each_panel_has_data_and_no_alert_stirs_in_a_healthy_cluster(run: Run) -
             for target in (target for panel in panels for target in panel['targets']):
                 await_that(f'{target["expr"]} has data', lambda: results(target['expr']))
             for name in re.findall(r'\b(?:gavel|process)_\w+', ' '.join(rule['expr'] for rule in rules())):
-                assert results(name) or name.startswith('gavel_certificate_'), name  # These need TLS.
+                # Certificate metrics need TLS, and gavel_alarm has samples only for active alarms.
+                assert results(name) or name.startswith('gavel_certificate_') or name == 'gavel_alarm', name
             assert not results('ALERTS{alertname!="GavelVolumeWillFill"}')
             cluster.stop()
             await_that('the outage is seen', lambda: results('ALERTS{alertname="GavelDoesNotServe"}'))
