@@ -31,6 +31,7 @@
 #include "daemon/request_log.h"
 #include "daemon/settings.h"
 #include "daemon/stop_request.h"
+#include "daemon/systemd_credentials.h"
 #include "daemon/unused.h"
 #include "daemon/version.h"
 #include "daemon/wires/wires.h"
@@ -326,8 +327,13 @@ int give_up_founding(const Options& options) {
 int check_service(const Options& options) {
     for (const std::string& notice : options.notices) complain(notice);
     std::signal(SIGBUS, end_for_want_of_a_page);
-    const auto wires = Wires::open(options.tls);
-    if (!wires) return refuse(wires.error().what);
+    if (uses_hidden_credentials(options.tls)) {
+        complain(
+            "the TLS files are not checked, because this process has no access to the unit's "
+            "credentials");
+    } else if (const auto wires = Wires::open(options.tls); !wires) {
+        return refuse(wires.error().what);
+    }
     const auto first_operator = first_operator_of(options);
     if (!first_operator) return refuse(first_operator.error().what);
     if (const auto error = Audit::check(options.access.audit_file)) return refuse(error->what);
