@@ -1,6 +1,6 @@
 #include "cli/app.h"
-#include "cli/help.h"
-#include "cli/hints.h"
+#include "cli/arguments/help.h"
+#include "cli/arguments/hints.h"
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -12,14 +12,14 @@
 
 #include "base/command_line.h"
 #include "base/traceparent.h"
-#include "cli/command_words.h"
-#include "cli/commands.h"
-#include "cli/completion_command.h"
+#include "cli/arguments/command_words.h"
+#include "cli/commands/commands.h"
+#include "cli/arguments/completion_command.h"
 #include "cli/exit_code.h"
-#include "cli/manual.h"
-#include "cli/options.h"
-#include "cli/signals.h"
-#include "cli/text.h"
+#include "cli/arguments/manual.h"
+#include "cli/arguments/options.h"
+#include "cli/lock/signals.h"
+#include "cli/output/text.h"
 #include "tls/pem.h"
 #include "tls/token.h"
 

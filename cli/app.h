@@ -6,9 +6,9 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/command_tree.h"
-#include "cli/command_words.h"
-#include "cli/target.h"
+#include "cli/arguments/command_tree.h"
+#include "cli/arguments/command_words.h"
+#include "cli/client/target.h"
 
 namespace gavel::cli {
 

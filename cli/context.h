@@ -6,11 +6,11 @@
 #include <string>
 #include <vector>
 
-#include "cli/endpoint.h"
+#include "cli/client/endpoint.h"
 #include "cli/exit_code.h"
-#include "cli/failure.h"
-#include "cli/target.h"
-#include "cli/tone.h"
+#include "cli/client/failure.h"
+#include "cli/client/target.h"
+#include "cli/output/tone.h"
 
 namespace gavel::cli {
 

@@ -7,10 +7,10 @@
 
 #include "base/standard_descriptors.h"
 #include "cli/app.h"
-#include "cli/author.h"
+#include "cli/commands/author.h"
 #include "cli/exit_code.h"
-#include "cli/outlet.h"
-#include "cli/signals.h"
+#include "cli/output/outlet.h"
+#include "cli/lock/signals.h"
 
 int main(int count, char** arguments) {
     using gavel::cli::Surroundings;

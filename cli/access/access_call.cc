@@ -4,9 +4,9 @@
 #include <ostream>
 
 #include "base/hex.h"
-#include "cli/api_call.h"
+#include "cli/client/api_call.h"
 #include "cli/exit_code.h"
-#include "cli/text.h"
+#include "cli/output/text.h"
 
 namespace gavel::cli {
 

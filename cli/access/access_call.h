@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "cli/client.h"
+#include "cli/client/client.h"
 #include "cli/context.h"
-#include "cli/render.h"
+#include "cli/output/render.h"
 
 // What the commands of access control share.
 namespace gavel::cli {

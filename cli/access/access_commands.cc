@@ -8,12 +8,12 @@
 
 #include "base/hex.h"
 #include "cli/access/access_call.h"
-#include "cli/api_call.h"
-#include "cli/commands.h"
-#include "cli/credentials.h"
+#include "cli/client/api_call.h"
+#include "cli/commands/commands.h"
+#include "cli/client/credentials.h"
 #include "cli/exit_code.h"
-#include "cli/survey.h"
-#include "cli/text.h"
+#include "cli/doctor/survey.h"
+#include "cli/output/text.h"
 
 namespace gavel::cli {
 namespace {

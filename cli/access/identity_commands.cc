@@ -4,8 +4,8 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/access/access_call.h"
-#include "cli/api_call.h"
-#include "cli/commands.h"
+#include "cli/client/api_call.h"
+#include "cli/commands/commands.h"
 
 namespace gavel::cli {
 namespace {

@@ -3,10 +3,10 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/access/access_call.h"
-#include "cli/api_call.h"
-#include "cli/commands.h"
-#include "cli/options.h"
-#include "cli/saved_json.h"
+#include "cli/client/api_call.h"
+#include "cli/commands/commands.h"
+#include "cli/arguments/options.h"
+#include "cli/files/saved_json.h"
 
 namespace gavel::cli {
 namespace {

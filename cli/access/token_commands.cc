@@ -8,13 +8,13 @@
 
 #include "base/hex.h"
 #include "cli/access/access_call.h"
-#include "cli/api_call.h"
-#include "cli/atomic_file.h"
-#include "cli/commands.h"
-#include "cli/duration.h"
+#include "cli/client/api_call.h"
+#include "cli/files/atomic_file.h"
+#include "cli/commands/commands.h"
+#include "cli/arguments/duration.h"
 #include "cli/exit_code.h"
-#include "cli/options.h"
-#include "cli/text.h"
+#include "cli/arguments/options.h"
+#include "cli/output/text.h"
 #include "tls/token.h"
 
 namespace gavel::cli {

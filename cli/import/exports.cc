@@ -4,8 +4,8 @@
 
 #include "base/base64.h"
 #include "cli/import/source.h"
-#include "cli/saved_json.h"
-#include "cli/text.h"
+#include "cli/files/saved_json.h"
+#include "cli/output/text.h"
 
 namespace gavel::cli {
 namespace {

@@ -1,11 +1,11 @@
 // gavel import
 #include <CLI/CLI.hpp>
 
-#include "cli/commands.h"
+#include "cli/commands/commands.h"
 #include "cli/import/present.h"
 #include "cli/import/writer.h"
-#include "cli/options.h"
-#include "cli/render.h"
+#include "cli/arguments/options.h"
+#include "cli/output/render.h"
 
 namespace gavel::cli {
 namespace {

@@ -2,8 +2,8 @@
 
 #include "base/base64.h"
 #include "base/hex.h"
-#include "cli/api_call.h"
-#include "cli/render.h"
+#include "cli/client/api_call.h"
+#include "cli/output/render.h"
 
 namespace gavel::cli {
 namespace {

@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "cli/context.h"
-#include "cli/failure.h"
+#include "cli/client/failure.h"
 #include "cli/import/plan.h"
 
 namespace gavel::cli {

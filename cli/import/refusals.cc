@@ -2,8 +2,8 @@
 
 #include <map>
 
-#include "cli/json.h"
-#include "cli/render.h"
+#include "cli/client/json.h"
+#include "cli/output/render.h"
 
 namespace gavel::cli {
 

@@ -2,7 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "cli/failure.h"
+#include "cli/client/failure.h"
 
 namespace gavel::cli {
 

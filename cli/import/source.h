@@ -6,7 +6,7 @@
 
 #include "base/address.h"
 #include "base/result.h"
-#include "cli/complaint.h"
+#include "cli/arguments/complaint.h"
 
 // What `gavel import` reads of another service.
 namespace gavel::cli {

@@ -3,11 +3,11 @@
 #include <thread>
 #include "base/base64.h"
 #include "base/hex.h"
-#include "cli/api_call.h"
-#include "cli/content_type.h"
+#include "cli/client/api_call.h"
+#include "cli/commands/content_type.h"
 #include "cli/import/refusals.h"
-#include "cli/json.h"
-#include "cli/render.h"
+#include "cli/client/json.h"
+#include "cli/output/render.h"
 
 namespace gavel::cli {
 

@@ -3,8 +3,8 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
-#include "cli/author.h"
-#include "cli/client.h"
+#include "cli/commands/author.h"
+#include "cli/client/client.h"
 #include "cli/context.h"
 #include "cli/import/plan.h"
 

@@ -5,13 +5,13 @@
 #include <nlohmann/json.hpp>
 #include <ostream>
 
-#include "cli/commands.h"
+#include "cli/commands/commands.h"
 #include "cli/exit_code.h"
-#include "cli/options.h"
-#include "cli/render.h"
+#include "cli/arguments/options.h"
+#include "cli/output/render.h"
 #include "cli/restart/obstacles.h"
 #include "cli/restart/restart_in_turn.h"
-#include "cli/text.h"
+#include "cli/output/text.h"
 
 namespace gavel::cli {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "cli/restart/obstacles.h"
-#include "cli/text.h"
+#include "cli/output/text.h"
 
 namespace gavel::cli {
 namespace {

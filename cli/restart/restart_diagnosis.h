@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "cli/diagnosis.h"
+#include "cli/doctor/diagnosis.h"
 
 namespace gavel::cli {
 

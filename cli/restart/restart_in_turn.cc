@@ -7,14 +7,14 @@
 #include <optional>
 #include <utility>
 
-#include "cli/api_call.h"
-#include "cli/child.h"
-#include "cli/duration.h"
+#include "cli/client/api_call.h"
+#include "cli/lock/child.h"
+#include "cli/arguments/duration.h"
 #include "cli/exit_code.h"
-#include "cli/render.h"
+#include "cli/output/render.h"
 #include "cli/restart/obstacles.h"
-#include "cli/signals.h"
-#include "cli/survey.h"
+#include "cli/lock/signals.h"
+#include "cli/doctor/survey.h"
 
 namespace gavel::cli {
 namespace {

@@ -5,10 +5,10 @@
 #include <nlohmann/json.hpp>
 
 #include "base/hex.h"
-#include "cli/api_call.h"
-#include "cli/duration.h"
-#include "cli/render.h"
-#include "cli/survey.h"
+#include "cli/client/api_call.h"
+#include "cli/arguments/duration.h"
+#include "cli/output/render.h"
+#include "cli/doctor/survey.h"
 
 namespace gavel::cli {
 namespace {

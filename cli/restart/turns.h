@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "cli/client.h"
+#include "cli/client/client.h"
 #include "doctor/accounts.h"
 
 // What the cluster knows of restarts in turn (docs/upgrade.md, "Rolling restart"). It stands in

@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "cli/sse.h"
+#include "cli/client/sse.h"
 #include "tests/support/paths.h"
 
 namespace gavel::test {

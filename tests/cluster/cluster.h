@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/http_client.h"
+#include "cli/client/http_client.h"
 #include "tests/support/process.h"
 
 namespace gavel::test {

@@ -8,8 +8,8 @@
 #include <mutex>
 #include <thread>
 
-#include "cli/http_client.h"
-#include "cli/sse.h"
+#include "cli/client/http_client.h"
+#include "cli/client/sse.h"
 #include "tests/fuzz/target.h"
 
 namespace gavel::fuzz {

@@ -9,8 +9,8 @@
 #include "api/json/json_schema.h"
 #include "api/json/pattern.h"
 #include "base/utf8.h"
-#include "cli/json.h"
-#include "cli/saved_json.h"
+#include "cli/client/json.h"
+#include "cli/files/saved_json.h"
 #include "tests/fuzz/target.h"
 #include "tls/saved_text.h"
 

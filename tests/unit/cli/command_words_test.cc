@@ -3,8 +3,8 @@
 #include <sstream>
 
 #include "cli/exit_code.h"
-#include "cli/render.h"
-#include "cli/text.h"
+#include "cli/output/render.h"
+#include "cli/output/text.h"
 #include "tests/unit/cli/run.h"
 
 namespace gavel::cli {

@@ -1,11 +1,11 @@
-#include "cli/completion.h"
+#include "cli/arguments/completion.h"
 
 #include <gmock/gmock.h>
 
 #include <algorithm>
 
 #include "cli/app.h"
-#include "cli/completion_scripts.h"
+#include "cli/arguments/completion_scripts.h"
 #include "tests/support/paths.h"
 #include "tests/unit/cli/fake_server.h"
 #include "tests/unit/cli/run.h"

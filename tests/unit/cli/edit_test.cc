@@ -12,8 +12,8 @@
 #include <functional>
 #include <sstream>
 
-#include "cli/content_type.h"
-#include "cli/edited_file.h"
+#include "cli/commands/content_type.h"
+#include "cli/files/edited_file.h"
 #include "cli/exit_code.h"
 #include "tests/unit/cli/fake_server.h"
 #include "tests/unit/cli/run.h"

@@ -1,4 +1,4 @@
-#include "cli/endpoint.h"
+#include "cli/client/endpoint.h"
 
 #include <gmock/gmock.h>
 

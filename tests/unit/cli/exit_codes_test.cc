@@ -1,6 +1,6 @@
 #include <gmock/gmock.h>
 
-#include "cli/client.h"
+#include "cli/client/client.h"
 #include "cli/exit_code.h"
 #include "tests/unit/cli/fake_server.h"
 #include "tests/unit/cli/run.h"

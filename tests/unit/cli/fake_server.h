@@ -10,7 +10,7 @@
 #include <thread>
 #include <vector>
 
-#include "cli/endpoint.h"
+#include "cli/client/endpoint.h"
 
 namespace gavel::cli::test {
 

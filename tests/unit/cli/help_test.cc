@@ -1,10 +1,10 @@
-#include "cli/help.h"
+#include "cli/arguments/help.h"
 
 #include <gmock/gmock.h>
 
 #include <sstream>
 
-#include "cli/completion.h"
+#include "cli/arguments/completion.h"
 #include "cli/exit_code.h"
 #include "tests/unit/cli/run.h"
 

@@ -1,4 +1,4 @@
-#include "cli/hints.h"
+#include "cli/arguments/hints.h"
 
 #include <gmock/gmock.h>
 

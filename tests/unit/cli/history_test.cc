@@ -2,9 +2,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "cli/author.h"
+#include "cli/commands/author.h"
 #include "cli/exit_code.h"
-#include "cli/text_diff.h"
+#include "cli/output/text_diff.h"
 #include "tests/unit/cli/fake_server.h"
 #include "tests/unit/cli/run.h"
 

@@ -1,4 +1,4 @@
-#include "cli/jeopardy.h"
+#include "cli/lock/jeopardy.h"
 
 #include <gmock/gmock.h>
 

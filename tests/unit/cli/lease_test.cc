@@ -1,4 +1,4 @@
-#include "cli/lease.h"
+#include "cli/lock/lease.h"
 
 #include <gtest/gtest.h>
 #include <signal.h>

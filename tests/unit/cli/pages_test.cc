@@ -7,7 +7,7 @@
 #include <sstream>
 
 #include "cli/app.h"
-#include "cli/manual.h"
+#include "cli/arguments/manual.h"
 #include "tests/support/paths.h"
 #include "tests/unit/cli/run.h"
 

@@ -1,4 +1,4 @@
-#include "cli/playground.h"
+#include "cli/commands/playground.h"
 
 #include <gmock/gmock.h>
 #include <signal.h>

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "cli/app.h"
-#include "cli/endpoint.h"
+#include "cli/client/endpoint.h"
 
 namespace gavel::cli::test {
 

@@ -1,4 +1,4 @@
-#include "cli/saved_json.h"
+#include "cli/files/saved_json.h"
 
 #include <gtest/gtest.h>
 #include <sys/mman.h>

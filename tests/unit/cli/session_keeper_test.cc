@@ -1,4 +1,4 @@
-#include "cli/session_keeper.h"
+#include "cli/lock/session_keeper.h"
 
 #include <gmock/gmock.h>
 #include <poll.h>

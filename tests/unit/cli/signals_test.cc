@@ -1,4 +1,4 @@
-#include "cli/signals.h"
+#include "cli/lock/signals.h"
 
 #include <gmock/gmock.h>
 #include <unistd.h>

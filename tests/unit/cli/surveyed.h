@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/survey.h"
+#include "cli/doctor/survey.h"
 
 namespace gavel::cli::test {
 

@@ -1,10 +1,10 @@
-#include "cli/target.h"
+#include "cli/client/target.h"
 
 #include <gmock/gmock.h>
 
 #include <string>
 
-#include "cli/named_clusters.h"
+#include "cli/client/named_clusters.h"
 #include "tests/support/scratch_file.h"
 
 namespace gavel::cli {

@@ -1,10 +1,10 @@
-#include "cli/tone.h"
+#include "cli/output/tone.h"
 
 #include <gmock/gmock.h>
 
 #include <sstream>
 
-#include "cli/render.h"
+#include "cli/output/render.h"
 #include "tests/unit/cli/fake_server.h"
 #include "tests/unit/cli/run.h"
 

@@ -1,4 +1,4 @@
-#include "cli/top.h"
+#include "cli/commands/top.h"
 
 #include <gmock/gmock.h>
 #include <signal.h>
@@ -8,8 +8,8 @@
 #include <thread>
 
 #include "cli/exit_code.h"
-#include "cli/signals.h"
-#include "cli/text.h"
+#include "cli/lock/signals.h"
+#include "cli/output/text.h"
 #include "tests/support/alarms.h"
 #include "tests/unit/cli/fake_server.h"
 #include "tests/unit/cli/run.h"

@@ -1,0 +1,177 @@
+#include "cli/arguments/command_words.h"
+#include "cli/arguments/hints.h"
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <array>
+#include <string_view>
+#include <utility>
+
+#include "cli/output/text.h"
+
+namespace gavel::cli {
+namespace {
+
+using Words = std::vector<std::string>;
+
+// What people type who know other tools. Each counts in a group that has the second, and lacks the
+// first.
+constexpr std::array<std::pair<std::string_view, std::string_view>, 13> aliases{{
+    {"list", "ls"},
+    {"remove", "rm"},
+    {"delete", "rm"},
+    {"del", "rm"},
+    {"set", "put"},
+    {"members", "member"},
+    {"sessions", "session"},
+    {"schemas", "schema"},
+    {"quotas", "quota"},
+    {"policies", "policy"},
+    {"identities", "identity"},
+    {"tokens", "token"},
+    {"certs", "cert"},
+}};
+
+std::vector<const CLI::App*> commands_of(const CLI::App& group) {
+    return group.get_subcommands([](const CLI::App*) { return true; });
+}
+
+// Null: there is none.
+const CLI::App* find_command(const CLI::App& group, std::string_view word) {
+    const auto commands = commands_of(group);
+    const auto called = [&](std::string_view name) -> const CLI::App* {
+        const auto found = std::ranges::find(commands, name, &CLI::App::get_name);
+        return found == commands.end() ? nullptr : *found;
+    };
+    if (const CLI::App* command = called(word)) return command;
+    for (const auto& [alias, name] : aliases) {
+        if (alias == word) return called(name);
+    }
+    return nullptr;
+}
+
+bool takes_value(const CLI::App& command, const std::string& word) {
+    for (const CLI::App* level = &command; level != nullptr; level = level->get_parent()) {
+        if (const auto* option = level->get_option_no_throw(word))
+            return option->get_items_expected_max() > 0;
+    }
+    return false;
+}
+
+// Where the next word stands that is neither an option nor its value.
+std::size_t find_word(const CLI::App& command, const Words& words, std::size_t from) {
+    while (from < words.size() && words[from].starts_with('-'))
+        from += takes_value(command, words[from]) ? 2 : 1;
+    return std::min(from, words.size());
+}
+
+bool has_word(const Words& words, std::string_view word) {
+    return std::ranges::find(words, word) != words.end();
+}
+
+Complaint no_such_command(const CLI::App& group, const std::string& path, const std::string& word) {
+    Words names;
+    for (const CLI::App* command : commands_of(group)) names.push_back(command->get_name());
+    for (const auto& [alias, name] : aliases) {
+        if (has_word(names, name)) names.emplace_back(alias);
+    }
+    const std::string near = nearest(word, names);
+    return {"unknown command '" + path + word + "'" +
+            (near.empty()
+                 ? "; see gavel " + path + "--help"
+                 : "; did you mean '" + path + find_command(group, near)->get_name() + "'?")};
+}
+
+// The word at `at` is not a command of gavel, but it may be one of another tool.
+Result<CommandWords, Complaint> read_foreign_command(const CLI::App& app, const Words& words,
+                                                     std::size_t at, bool wants_help) {
+    const std::string& word = words[at];
+    const std::size_t after = find_word(app, words, at + 1);
+    const std::string next = after < words.size() ? words[after] : "";
+    if (word == "restore" || word == "recover" || (word == "snapshot" && next == "restore")) {
+        const bool is_help = wants_help || has_word(words, "--help") || has_word(words, "-h");
+        return CommandWords{.is_incomplete = !is_help, .asks_for_restore = true};
+    }
+    const std::string hint(hint_for_command(word, next));
+    if (hint.empty()) return no_such_command(app, "", word);
+    return Complaint{"unknown command '" + word + "'; " + hint};
+}
+
+CommandWords cut_at(Words words, std::size_t end_of_own, std::size_t begin_of_command) {
+    CommandWords cut;
+    cut.command.assign(words.begin() + static_cast<std::ptrdiff_t>(begin_of_command), words.end());
+    words.resize(end_of_own);
+    cut.own = std::move(words);
+    return cut;
+}
+
+// `from`: the first word behind the command's name.
+Result<CommandWords, Complaint> cut_off_child(const CLI::App& command, Words words,
+                                              std::size_t from) {
+    const std::string& name = command.get_name();
+    const bool is_of_top = command.get_parent()->get_parent() == nullptr;
+    if (!is_of_top || (name != "lock" && name != "restart" && name != "watch"))
+        return CommandWords{.own = std::move(words)};
+    const auto mark = std::ranges::find(words, name == "watch" ? "--exec" : "--");
+    if (mark != words.end()) {
+        const auto at = static_cast<std::size_t>(mark - words.begin());
+        CommandWords cut = cut_at(std::move(words), at, at + 1);
+        cut.empty_command = cut.command.empty();
+        return cut;
+    }
+    const std::size_t lock = find_word(command, words, from);
+    if (name != "lock" || lock == words.size()) return CommandWords{.own = std::move(words)};
+    // `gavel lock release deploy` must not run a program called deploy.
+    if (find_command(*find_command(*command.get_parent(), "locks"), words[lock]) != nullptr) {
+        return Complaint{"did you mean 'locks " + words[lock] +
+                         "'? To use a lock with this name, put '--' before the command"};
+    }
+    const std::size_t child = find_word(command, words, lock + 1);
+    return cut_at(std::move(words), child, child);
+}
+
+}  // namespace
+
+Result<CommandWords, Complaint> read_command_words(const CLI::App& app, Words words) {
+    const CLI::App* command = &app;
+    std::string path;
+    Words names;
+    bool wants_help = false;
+    std::size_t at = 0;
+    while (!commands_of(*command).empty()) {
+        at = find_word(*command, words, at);
+        if (at == words.size() && wants_help) break;
+        if (at == words.size()) {
+            if (command == &app && std::erase(words, "--version") > 0) {
+                words.emplace_back("version");
+                return CommandWords{.own = std::move(words)};
+            }
+            // The parser names an option that it does not know, or that lacks its value.
+            const bool is_bare = std::ranges::none_of(
+                words, [](const std::string& word) { return word.starts_with('-'); });
+            if (is_bare) words.emplace_back("--help");
+            return CommandWords{.own = std::move(words), .is_incomplete = is_bare};
+        }
+        if (words[at] == "help") {
+            words.erase(words.begin() + static_cast<std::ptrdiff_t>(at));
+            wants_help = true;
+            continue;
+        }
+        const CLI::App* next = find_command(*command, words[at]);
+        if (next == nullptr && command == &app)
+            return read_foreign_command(app, words, at, wants_help);
+        if (next == nullptr) return no_such_command(*command, path, words[at]);
+        command = next;
+        words[at++] = command->get_name();
+        path += command->get_name() + ' ';
+        names.push_back(command->get_name());
+    }
+    if (wants_help) {
+        // Whatever else stands there must not be run.
+        names.emplace_back("--help");
+        return CommandWords{.own = std::move(names)};
+    }
+    return cut_off_child(*command, std::move(words), at);
+}
+
+}  // namespace gavel::cli

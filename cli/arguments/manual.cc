@@ -1,0 +1,235 @@
+#include "cli/arguments/manual.h"
+#include "cli/arguments/help.h"
+
+#include <algorithm>
+#include <array>
+#include <fstream>
+
+#include "base/manual_page.h"
+#include "cli/exit_code.h"
+
+namespace gavel::cli {
+
+namespace {
+
+struct Entry {
+    std::string_view term;
+    std::string_view text;
+};
+
+constexpr std::array exit_codes{
+    Entry{"0", "Success."},
+    Entry{"1",
+          "txn: a condition was false, so the else branch ran. doctor: a problem was found. "
+          "restart: nothing was restarted. ready, member can-stop: the answer is no."},
+    Entry{"2", "Usage error, such as an unknown command or an invalid option."},
+    Entry{"115 to 121",
+          "Used instead of 125 with --exit-codes distinct. 115: invalid request. 116: limit or "
+          "quota reached. 117: permission denied. 118: the outcome of a write is unknown. 119: no "
+          "member was available, and nothing was changed. 120: conflict or failed precondition. "
+          "121: not found."},
+    Entry{"122", "The lock was lost while the command ran, or before it was started."},
+    Entry{"123", "The lock is held by another session (--no-wait)."},
+    Entry{"124", "Timed out waiting for a lock, for a restarted member, or in gavel wait."},
+    Entry{
+        "125",
+        "Any other server or connection error, or a --dry-run of a change that would be rejected."},
+    Entry{"126, 127", "The command to run is not executable (126) or was not found (127)."},
+    Entry{"128+n", "Signal n terminated the command, or terminated gavel while it was waiting."},
+    Entry{"other", "The exit code of the command that gavel ran."},
+};
+
+constexpr std::array environment{
+    Entry{"GAVEL_ENDPOINTS",
+          "Comma-separated URLs of members, used unless --endpoint or --cluster is given. If no "
+          "endpoint is set, gavel uses the default cluster in config.toml, then the local Unix "
+          "socket, then http://127.0.0.1:7400."},
+    Entry{"GAVEL_CLUSTER",
+          "Named cluster from config.toml, used unless --endpoint or --cluster is given. It cannot "
+          "be combined with GAVEL_ENDPOINTS."},
+    Entry{"XDG_CONFIG_HOME, HOME",
+          "Named clusters are read from $XDG_CONFIG_HOME/gavel/config.toml, or else from "
+          "$HOME/.config/gavel/config.toml."},
+    Entry{"GAVEL_CA, GAVEL_CERT, GAVEL_CERT_KEY",
+          "Defaults for --ca, --cert and --cert-key. If any of them is set, the default endpoint "
+          "and endpoints without a scheme use https://."},
+    Entry{"GAVEL_TOKEN_FILE", "Default for --token-file. The file is read again for each request."},
+    Entry{"GAVEL_LOCK_NAME, GAVEL_LOCK_TOKEN",
+          "The lock and fencing token that --guard uses. gavel lock sets them for the command that "
+          "it runs."},
+    Entry{"GAVEL_AUTHOR",
+          "Default for --author. If neither is set, the user name and host name are recorded. The "
+          "cluster does not verify the author."},
+    Entry{"GAVEL_EXIT_CODES", "Default for --exit-codes: plain or distinct."},
+    Entry{"TRACEPARENT", "W3C trace context to send with each request."},
+    Entry{"NO_COLOR", "If set and not empty, disables colour unless --color always is given."},
+    Entry{"TERM", "The value dumb also disables colour."},
+    Entry{"VISUAL, EDITOR",
+          "The editor for gavel edit. VISUAL takes precedence; the default is vi."},
+    Entry{"TMPDIR", "Directory for the temporary file of gavel edit."},
+};
+
+// What more there is to say of a command than its options do.
+constexpr std::array notes{
+    Entry{"lock",
+          "Creates a session, waits in the lock's queue and runs the command, then releases the "
+          "lock and ends the session. Keep-alives are sent every third of the TTL. If none is "
+          "confirmed for half of the TTL, gavel prints a warning. The command receives SIGTERM at "
+          "three quarters of the TTL and SIGKILL at nine tenths, so that it has exited before "
+          "another client can acquire the lock. To rule out concurrent writes completely, the "
+          "protected resource must check the fencing token."},
+    Entry{"restart",
+          "Acquires the lock gavel/restart through the given endpoint, waits until all other "
+          "voters are connected and have this member's state, runs the command, and holds the lock "
+          "until the member is ready again. A single-member cluster restarts immediately. If a "
+          "member does not come back in time, the waiting members cancel their restarts. "
+          "gaveld-restart(8) uses this command."},
+    Entry{"watch",
+          "If the connection breaks, the watch resumes at the next endpoint without repeating or "
+          "skipping events. With --exec, gavel runs a command for each change instead of printing "
+          "it. The commands run one at a time, and the watch stops if one fails."},
+    Entry{"txn",
+          "If all conditions in \"if\" are true, the operations in \"then\" run; otherwise those "
+          "in \"else\" run. The operations are applied atomically at one revision. The exit code "
+          "is 0 for \"then\" and 1 for \"else\"."},
+    Entry{"edit",
+          "Copies the value to a private temporary file, starts the editor, and stores the result "
+          "only if the key has not been modified in the meantime. If the write fails, gavel keeps "
+          "the file and prints its name. A value with a JSON content type must be valid JSON."},
+    Entry{"doctor",
+          "Queries every endpoint and every member that the endpoints list. Each finding has a "
+          "level, a description and advice. Warnings and notes do not count as problems."},
+    Entry{"backup",
+          "Downloads a consistent copy of the whole state from one member. The file gets its final "
+          "name only after its digest has been verified."},
+    Entry{"cert",
+          "Works on local files and does not contact a cluster. Members and clients have separate "
+          "CAs, so a client certificate cannot be used as a member certificate. The files are "
+          "readable only by their owner, and private keys are never overwritten."},
+    Entry{"playground",
+          "Runs in the foreground and uses the gaveld in the same directory as gavel, or else the "
+          "one on PATH. All data is deleted on exit."},
+};
+
+std::string_view note_on(std::string_view path) {
+    const auto* found =
+        std::find_if(notes.begin(), notes.end(), [&](const Entry& e) { return e.term == path; });
+    return found == notes.end() ? "" : found->text;
+}
+
+std::string sentence(std::string text) {
+    if (!text.empty() && text.back() != '.') text += '.';
+    return text;
+}
+
+std::string lower_first(std::string text) {
+    if (!text.empty() && text[0] >= 'A' && text[0] <= 'Z') {
+        text[0] = static_cast<char>(text[0] - 'A' + 'a');
+    }
+    return text;
+}
+
+ManualPage begin_page(const std::string& name, const std::string& summary) {
+    return ManualPage({.name = name,
+                       .date = GAVEL_DATE,
+                       .version = "gavel " GAVEL_VERSION,
+                       .summary = lower_first(summary)});
+}
+
+void write_parameters(ManualPage& page, const CommandNode& command, bool with_help) {
+    for (const auto* list : {&command.arguments, &command.options}) {
+        for (const auto& parameter : *list) {
+            const bool is_help = !parameter.flags.empty() && parameter.flags.back() == "--help";
+            if (is_help && !with_help) continue;
+            std::string text = sentence(parameter.help);
+            if (parameter.is_positional() && !parameter.choices.empty()) {
+                text += " One of:";
+                for (const auto& choice : parameter.choices) text += " " + choice;
+                text += ".";
+            }
+            page.item(parameter.term(), text);
+        }
+    }
+}
+
+void write_command(ManualPage& page, const CommandNode& command) {
+    page.paragraph(sentence(command.help));
+    if (const auto note = note_on(command.path); !note.empty()) page.paragraph(note);
+    if (!command.footer.empty()) page.lines(command.footer);
+    write_parameters(page, command, false);
+    if (const auto examples = examples_of(command.path); !examples.empty()) {
+        page.paragraph("Examples:");
+        page.lines(examples);
+    }
+}
+
+void write_synopsis(ManualPage& page, const CommandNode& command) {
+    if (command.commands.empty()) page.command("gavel " + synopsis(command));
+    for (const auto& nested : command.commands) page.command("gavel " + synopsis(nested));
+}
+
+NamedPage page_on(const CommandNode& command) {
+    const std::string name = "gavel-" + command.name();
+    auto page = begin_page(name, command.help);
+    page.section("SYNOPSIS");
+    write_synopsis(page, command);
+    page.section("DESCRIPTION");
+    write_command(page, command);
+    for (const auto& nested : command.commands) {
+        page.subsection("gavel " + synopsis(nested));
+        write_command(page, nested);
+    }
+    page.section("SEE ALSO");
+    page.paragraph("gavel(1) for global options, environment variables and exit codes; gaveld(8).");
+    return {name + ".1", page.text()};
+}
+
+NamedPage page_on_all(const CommandNode& tree) {
+    auto page =
+        begin_page("gavel", "command-line client for the Gavel lock and configuration service");
+    page.section("SYNOPSIS");
+    page.command("gavel [OPTION...] COMMAND [ARGUMENT...]");
+    page.section("DESCRIPTION");
+    page.paragraph(
+        "gavel is a client for the HTTP API of gaveld. Any member can serve any request, so one "
+        "endpoint is enough. With several endpoints, gavel tries the next one if a member refuses "
+        "or drops the connection, does not respond, or has no leader. Data goes to standard output "
+        "and messages to standard error. A server error is printed as one line with the error "
+        "code, the details and the request ID, which you can search for in the server's log.");
+    page.section("COMMANDS");
+    for (const auto& command : tree.commands) {
+        page.item("gavel-" + command.name() + "(1)", sentence(command.help));
+    }
+    page.section("OPTIONS");
+    page.paragraph(
+        "These options apply to every command and can be given before or after its name.");
+    write_parameters(page, tree, true);
+    page.section("EXAMPLES");
+    page.lines(examples_of(tree.path));
+    page.section("EXIT STATUS");
+    for (const auto& [code, text] : exit_codes) page.item(code, text);
+    page.section("ENVIRONMENT");
+    for (const auto& [name, text] : environment) page.item(name, text);
+    page.section("SEE ALSO");
+    page.paragraph("gaveld(8)");
+    return {"gavel.1", page.text()};
+}
+
+}  // namespace
+
+std::vector<NamedPage> manual_pages(const CommandNode& tree) {
+    std::vector<NamedPage> pages{page_on_all(tree)};
+    for (const auto& command : tree.commands) pages.push_back(page_on(command));
+    return pages;
+}
+
+int write_manual(const CommandNode& tree, const std::filesystem::path& folder) {
+    for (const auto& page : manual_pages(tree)) {
+        std::ofstream out(folder / page.file, std::ios::trunc);
+        out << page.text << std::flush;
+        if (!out) return exit_error;
+    }
+    return exit_success;
+}
+
+}  // namespace gavel::cli

@@ -1,0 +1,361 @@
+#include "cli/client/client.h"
+
+#include <poll.h>
+
+#include <algorithm>
+
+#include "base/invariant.h"
+#include "cli/client/credentials.h"
+#include "cli/output/text.h"
+#include "net/names.h"
+
+namespace gavel::cli {
+
+namespace {
+
+using std::chrono::milliseconds;
+using Clock = std::chrono::steady_clock;
+
+constexpr milliseconds first_pause{50};
+constexpr milliseconds longest_pause{1000};
+constexpr milliseconds brief_lookup{250};
+constexpr milliseconds leaderless_patience{4000};  // Several elections take less.
+
+HttpRequest request_of(const Call& call, const std::string& request_id) {
+    HttpRequest request{.method = call.method,
+                        .target = call.target,
+                        .headers = call.headers,
+                        .body = call.body,
+                        .time_limit = call.attempt_limit,
+                        .header_limit = call.header_limit,
+                        .on_partial = call.on_partial};
+    request.headers.emplace_back("X-Request-Id", request_id);
+    if (!call.body.empty() || call.method == "PUT") {
+        request.headers.emplace_back("Content-Type", call.content_type);
+    }
+    return request;
+}
+
+const char* code_of(HttpFailure::Kind kind) {
+    switch (kind) {
+        case HttpFailure::Kind::refused:
+        case HttpFailure::Kind::no_tls:
+        case HttpFailure::Kind::distrusted:
+            return "refused";
+        case HttpFailure::Kind::bad_file:
+            return "bad-file";
+        case HttpFailure::Kind::timed_out:
+        case HttpFailure::Kind::lookup_late:
+            return "timed-out";
+        case HttpFailure::Kind::interrupted:
+            return "interrupted";
+        case HttpFailure::Kind::unshaken:
+        case HttpFailure::Kind::broken:
+            break;
+    }
+    return "unreachable";
+}
+
+Failure::Mismatch mismatch_of(HttpFailure::Kind kind) {
+    if (kind == HttpFailure::Kind::no_tls) return Failure::Mismatch::no_tls;
+    return kind == HttpFailure::Kind::distrusted ? Failure::Mismatch::other
+                                                 : Failure::Mismatch::none;
+}
+
+bool lacks_key(const Call& call) {
+    return call.needs_key && std::ranges::none_of(call.headers, [](const auto& header) {
+               return header.first == "Idempotency-Key";
+           });
+}
+
+// A cluster that has evicted clients refuses the first key of a new one, which knows no revision.
+// The refusal carries a revision, so the second key succeeds.
+template <class Send>
+Result<HttpResponse, Failure> send_with_key(WriteSequence& sequence, const Call& call, Send send) {
+    constexpr int keys_max = 3;
+    Call keyed = call;
+    keyed.headers.emplace_back("Idempotency-Key", "");
+    for (int keys = 1;; ++keys) {
+        keyed.headers.back().second = sequence.next_key();
+        auto answer = send(keyed);
+        if (answer || answer.error().code != WriteSequence::expired_code) return answer;
+        Failure failure = answer.error();
+        if (!sequence.proves_not_executed(failure)) {
+            failure.code = "outcome-unknown";
+            failure.detail =
+                "the write may have been applied; the cluster no longer has its result";
+            failure.may_be_done = failure.was_in_doubt = failure.leaves_doubt = true;
+            return failure;
+        }
+        if (keys == keys_max) return failure;
+    }
+}
+
+// A token that was revoked while its request waited may have a successor in the file by now.
+template <class Send>
+Result<HttpResponse, HttpFailure> send_with_token(const Endpoint& endpoint, HttpRequest request,
+                                                  Send send) {
+    if (!endpoint.traceparent.empty())
+        request.headers.emplace_back("traceparent", endpoint.traceparent);
+    const auto secret = token_for(endpoint);
+    if (!secret) return HttpFailure{HttpFailure::Kind::bad_file, secret.error().text};
+    if (secret->token.empty()) return send(request);
+    request.headers.emplace_back("Authorization", "Bearer " + secret->token);
+    auto answer = send(request);
+    if (!answer || answer->status != 401) return answer;
+    const auto newer = token_for(endpoint);
+    if (!newer || newer->token == secret->token) return answer;
+    request.headers.back().second = "Bearer " + newer->token;
+    return send(request);
+}
+
+void name_the_stranger(Failure& failure, const std::string& url) {
+    if (failure.mismatch != Failure::Mismatch::none) return;
+    failure.detail = url + ": " +
+                     (failure.detail.empty() ? "the server at this address is not a Gavel member"
+                                             : failure.detail);
+}
+
+// A member's word says more than another server's, that more than silence, and that more than a
+// closed port.
+int worth_of(const Failure& failure) {
+    if (failure.code == "outcome-unknown") return 5;
+    if (failure.code == "no-leader") return 4;
+    if (failure.status != 0 && !failure.is_foreign) return 3;
+    if (failure.is_foreign || failure.mismatch != Failure::Mismatch::none) return 2;
+    return failure.code == "refused" ? 0 : 1;
+}
+
+// The latest failure of each endpoint, within one call.
+class Excuses {
+public:
+    explicit Excuses(std::size_t endpoints) : latest_(endpoints) {}
+
+    void add(std::size_t endpoint, const Failure& failure, bool was_cut_short) {
+        // An attempt that had only the rest of the time tells nothing new by its silence.
+        if (was_cut_short && failure.code == "timed-out" && latest_[endpoint]) return;
+        latest_[endpoint] = failure;
+        last_ = endpoint;
+    }
+
+    Failure best() const {
+        Failure best = latest_[last_].value_or(Failure{});
+        for (const auto& failure : latest_) {
+            if (failure && worth_of(*failure) > worth_of(best)) best = *failure;
+        }
+        return best;
+    }
+
+    // Every endpoint was asked, and those that answer have no leader.
+    bool say_that_nobody_leads() const {
+        const auto does_not_object = [](const std::optional<Failure>& failure) {
+            return failure && (failure->code == "no-leader" || worth_of(*failure) < 3);
+        };
+        return std::ranges::all_of(latest_, does_not_object) && best().code == "no-leader";
+    }
+
+private:
+    std::vector<std::optional<Failure>> latest_;
+    std::size_t last_ = 0;
+};
+
+}  // namespace
+
+Client::Client(std::vector<Endpoint> endpoints, int interrupt_fd)
+    : endpoints_(std::move(endpoints)), interrupt_fd_(interrupt_fd), http_(interrupt_fd) {
+    invariant(!endpoints_.empty(), "a client has at least one endpoint");
+}
+
+Result<HttpResponse, Failure> Client::call(const Call& call) {
+    if (!lacks_key(call)) return call_verbatim(call);
+    return send_with_key(sequence_, call,
+                         [this](const Call& keyed) { return call_verbatim(keyed); });
+}
+
+Result<HttpResponse, Failure> Client::call_verbatim(const Call& call) {
+    bool may_be_done = false;
+    auto answer = repeat(call, may_be_done);
+    if (answer || !may_be_done) return answer;
+    Failure failure = answer.error();
+    failure.was_in_doubt = true;
+    // A member knows the key, so its last word holds for all attempts.
+    // It does not look at the key of a caller that it refuses.
+    const bool is_last_word = failure.status != 401 && failure.status != 403 &&
+                              !failure.retryable && !failure.is_foreign &&
+                              failure.code != "bad-file";
+    failure.leaves_doubt = call.method != "GET" && !is_last_word;
+    if (!call.needs_key || is_last_word) return failure;
+    // What the last attempt says of itself must not pass for the fate of the write.
+    if (failure.code != "outcome-unknown") {
+        constexpr std::string_view denial = "; nothing was done";
+        if (const auto at = failure.detail.find(denial); at != std::string::npos)
+            failure.detail.erase(at, denial.size());
+        failure.detail = "the write may have been applied" +
+                         (failure.detail.empty() ? "" : "; last attempt: " + failure.detail);
+    }
+    return failure;
+}
+
+Result<HttpResponse, Failure> Client::repeat(const Call& call, bool& may_be_done) {
+    const auto began = Clock::now();
+    const auto deadline = began + call.patience;
+    Call keyed = call;
+    Excuses excuses(endpoints_.size());
+    std::size_t refused_in_a_row = 0;
+    std::optional<Failure> foreign;  // It says more than that nobody listens elsewhere.
+    milliseconds pause_length = first_pause;
+    for (std::size_t attempts = 1;; ++attempts) {
+        const std::size_t asked = present_;
+        auto answer = attempt_verbatim(keyed);
+        if (answer) return answer;
+        excuses.add(asked, answer.error(), keyed.attempt_limit < call.attempt_limit);
+        may_be_done = may_be_done || answer.error().may_be_done;
+        if (!answer.error().retryable) return answer;
+
+        if (answer.error().is_foreign || answer.error().mismatch != Failure::Mismatch::none) {
+            foreign = answer.error();
+        }
+        refused_in_a_row = answer.error().met_no_member() ? refused_in_a_row + 1 : 0;
+        if (refused_in_a_row == endpoints_.size()) {
+            Failure failure = answer.error();
+            failure.code = "unreachable";
+            if (foreign && foreign->code == "refused") foreign->code = failure.code;
+            return foreign.value_or(failure);
+        }
+        // The other endpoints are asked at once; a pause comes after each round of all of them.
+        const bool round_done = attempts % endpoints_.size() == 0;
+        const auto next = Clock::now() + (round_done ? pause_length : milliseconds{0});
+        // Only a repeat can tell what became of a write that is in doubt.
+        const bool is_in_vain =
+            !call.outlasts_no_leader && !(may_be_done && call.method != "GET") &&
+            Clock::now() - began >= leaderless_patience && answer.error().code == "no-leader" &&
+            excuses.say_that_nobody_leads();
+        if (next >= deadline || is_in_vain) {
+            Failure failure = excuses.best();
+            if (is_in_vain) failure.detail += "; run gavel doctor to see which members are down";
+            failure.out_of_patience = true;
+            return failure;
+        }
+        if (round_done) {
+            if (!pause(pause_length)) return Failure{.code = "interrupted"};
+            pause_length = std::min(pause_length * 2, longest_pause);
+        }
+        if (call.awaits_last_answer) continue;
+        const auto left = std::chrono::ceil<milliseconds>(deadline - Clock::now());
+        keyed.attempt_limit = std::clamp(left, milliseconds{1}, call.attempt_limit);
+    }
+}
+
+// The name server may be silent by the time that another endpoint is needed. And a lookup that is
+// late is not waited for while another endpoint could answer.
+void Client::look_up_all(HttpRequest& request) const {
+    for (const Endpoint& endpoint : endpoints_) {
+        if (!endpoint.is_socket()) net::look_up(endpoint.address());
+    }
+    if (endpoints_.size() > 1)
+        request.lookup_limit = std::min(brief_lookup, request.time_limit / 2);
+}
+
+Result<HttpResponse, Failure> Client::attempt(const Call& call) {
+    if (!lacks_key(call)) return attempt_verbatim(call);
+    return send_with_key(sequence_, call,
+                         [this](const Call& keyed) { return attempt_verbatim(keyed); });
+}
+
+Result<HttpResponse, Failure> Client::attempt_verbatim(const Call& call) {
+    const std::string request_id = random_id();
+    HttpRequest request = request_of(call, request_id);
+    look_up_all(request);
+    const auto send = [this](const HttpRequest& proved) { return http_.send(present(), proved); };
+    return judge(send_with_token(present(), std::move(request), send), request_id);
+}
+
+Result<HttpResponse, Failure> Client::stream(
+    const Call& call, const std::function<bool(std::string_view)>& on_piece) {
+    const std::string request_id = random_id();
+    HttpRequest request = request_of(call, request_id);
+    look_up_all(request);
+    const auto deadline = Clock::now() + call.header_limit.value_or(call.attempt_limit);
+    for (std::size_t since_late = endpoints_.size();; use_next_endpoint()) {
+        auto answer = send_with_token(present(), request, [&](const HttpRequest& proved) {
+            return http_.stream(present(), proved, on_piece);
+        });
+        const auto is = [&](HttpFailure::Kind kind) {
+            return !answer && answer.error().kind == kind;
+        };
+        since_late = is(HttpFailure::Kind::lookup_late) ? 0 : since_late + 1;
+        const bool may_come =
+            since_late == 0 || (is(HttpFailure::Kind::refused) && since_late < endpoints_.size());
+        if (!may_come || Clock::now() >= deadline) return judge(std::move(answer), request_id);
+        if (!pause(first_pause)) return Failure{.code = "interrupted"};
+    }
+}
+
+void Client::use_next_endpoint() {
+    http_.leave_address();
+    present_ = (present_ + 1) % endpoints_.size();
+}
+
+void Client::use_previous_endpoint() {
+    present_ = (present_ + endpoints_.size() - 1) % endpoints_.size();
+}
+
+bool Client::pause(milliseconds duration) const {
+    pollfd interrupt{.fd = interrupt_fd_, .events = POLLIN, .revents = 0};
+    return ::poll(&interrupt, 1, static_cast<int>(duration.count())) <= 0;
+}
+
+Result<HttpResponse, Failure> Client::judge(Result<HttpResponse, HttpFailure> answer,
+                                            const std::string& request_id) {
+    foreign_.erase(present_);
+    if (answer) {
+        Failure failure = answer->status < 300 ? Failure{} : failure_of(*answer);
+        // A member that turns this client away at its door speaks for itself alone.
+        const bool is_of_the_cluster = !answer->header("gavel-revision").empty() &&
+                                       failure.mismatch == Failure::Mismatch::none;
+        if (is_of_the_cluster) {
+            foreign_.clear();
+            sequence_.observe(answer->header("gavel-revision"), failure.code);
+        }
+        if (answer->status < 300) {
+            const auto& credentials = present().credentials;
+            if (credentials && !answer->header("gavel-partial").empty())
+                credentials->was_told_a_part = true;
+            return *std::move(answer);
+        }
+        if (failure.request_id.empty()) failure.request_id = request_id;
+        // A proxy may have passed the request on before it found no member left.
+        const bool is_of_a_member = !answer->header("gavel-revision").empty();
+        failure.may_be_done = (failure.status != 503 || !is_of_a_member) && failure.status != 429 &&
+                              (failure.retryable || failure.status >= 500);
+        if (!failure.retryable && !is_of_the_cluster) {
+            // Only when all endpoints say so is it the answer: that of proxies before the members.
+            foreign_.insert(present_);
+            failure.is_foreign = true;
+            name_the_stranger(failure, endpoints_[present_].url());
+            failure.retryable = foreign_.size() < endpoints_.size();
+        }
+        if (failure.retryable || failure.is_foreign) use_next_endpoint();
+        return failure;
+    }
+
+    const auto& [kind, message, was_answered, is_barred] = answer.error();
+    const std::string url = endpoints_[present_].url();
+    if (kind == HttpFailure::Kind::interrupted) return Failure{.code = code_of(kind)};
+    use_next_endpoint();
+    if (kind == HttpFailure::Kind::bad_file)
+        return Failure{.code = code_of(kind), .detail = message};
+    const Failure::Mismatch mismatch = mismatch_of(kind);
+    const bool was_not_taken = kind == HttpFailure::Kind::refused ||
+                               kind == HttpFailure::Kind::unshaken ||
+                               mismatch != Failure::Mismatch::none;
+    return Failure{.code = code_of(kind),
+                   .detail = url + ": " + message,
+                   .request_id = request_id,
+                   .retryable = true,
+                   .may_be_done = !was_not_taken || was_answered,
+                   .mismatch = mismatch,
+                   .is_barred = is_barred};
+}
+
+}  // namespace gavel::cli

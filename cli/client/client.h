@@ -1,0 +1,87 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/result.h"
+#include "cli/client/endpoint.h"
+#include "cli/client/failure.h"
+#include "cli/client/http_client.h"
+#include "cli/client/write_sequence.h"
+
+namespace gavel::cli {
+
+struct Call {
+    std::string method = "GET";
+    std::string target{};
+    std::string body{};
+    std::string content_type = "application/json";
+    std::vector<std::pair<std::string, std::string>> headers{};
+    // Every call may be sent twice, for any member may fail after it carried the call out. Reads,
+    // keep-alives, and what is bound to a session are the same twice by nature; other writes carry
+    // a key by which the cluster knows a repeat and gives it the first answer.
+    bool needs_key = false;
+    std::chrono::milliseconds attempt_limit{5000};
+    std::chrono::milliseconds patience{15000};
+    // Of a body that is streamed; none: that of the attempt, which then is for each silence.
+    std::optional<std::chrono::milliseconds> header_limit{};
+    // The last attempt may outlast the patience: its answer comes late, and says more than silence.
+    bool awaits_last_answer = false;
+    // It uses all its patience, though the members have said for seconds that nobody leads.
+    bool outlasts_no_leader = false;
+    std::function<void()> on_partial{};  // As in HttpRequest.
+};
+
+// The cluster as one server: any endpoint answers any call, so the next one is tried when one does
+// not. Remembers the endpoint that answered last. Used by one thread.
+class Client {
+public:
+    explicit Client(std::vector<Endpoint> endpoints, int interrupt_fd = -1);
+
+    // Repeats until there is an answer that a repeat cannot better, the patience is used up, or
+    // nobody listens at any endpoint. Gives the failure that says most.
+    Result<HttpResponse, Failure> call(const Call& call);
+
+    // One attempt at one endpoint; after a failure that another endpoint could better, the next
+    // attempt goes there.
+    Result<HttpResponse, Failure> attempt(const Call& call);
+
+    // One attempt, as HttpClient::stream does it, at the first endpoint that has an address.
+    Result<HttpResponse, Failure> stream(const Call& call,
+                                         const std::function<bool(std::string_view)>& on_piece);
+
+    // Leaves the present endpoint, whatever it answered.
+    void use_next_endpoint();
+    void use_previous_endpoint();
+
+    // Waits, but no longer than until the interrupt. False when that came.
+    bool pause(std::chrono::milliseconds duration) const;
+
+    const std::vector<Endpoint>& endpoints() const { return endpoints_; }
+    const Endpoint& present() const { return endpoints_[present_]; }
+
+private:
+    // These two add no idempotency key.
+    Result<HttpResponse, Failure> call_verbatim(const Call& call);
+    Result<HttpResponse, Failure> attempt_verbatim(const Call& call);
+    Result<HttpResponse, Failure> repeat(const Call& call, bool& may_be_done);
+    void look_up_all(HttpRequest& request) const;
+    Result<HttpResponse, Failure> judge(Result<HttpResponse, HttpFailure> answer,
+                                        const std::string& request_id);
+
+    std::vector<Endpoint> endpoints_;
+    int interrupt_fd_;
+    HttpClient http_;
+    WriteSequence sequence_;
+    std::size_t present_ = 0;
+    std::set<std::size_t> foreign_{};  // Endpoints whose last answer was another server's refusal.
+};
+
+}  // namespace gavel::cli

@@ -1,0 +1,21 @@
+#include "cli/client/token_file.h"
+
+#include <filesystem>
+
+#include "tls/token.h"
+
+namespace gavel::cli {
+
+Result<TokenFile::Secret, Complaint> TokenFile::read() {
+    const std::lock_guard lock(mutex_);
+    if (is_pinned_) return last_;
+    // A pipe gives its token once.
+    std::error_code unknown;
+    if (!last_.token.empty() && !std::filesystem::is_regular_file(path_, unknown)) return last_;
+    const auto token = tls::read_token_file("--token-file", path_);
+    if (token) last_.token = *token;
+    if (last_.token.empty()) return Complaint{token.error().what};
+    return last_;
+}
+
+}  // namespace gavel::cli

@@ -1,0 +1,219 @@
+#include "cli/commands/cert_folder.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <optional>
+#include <utility>
+
+#include "cli/files/atomic_file.h"
+#include "cli/files/pem_file.h"
+#include "cli/output/rfc3339.h"
+#include "cli/output/text.h"
+
+namespace gavel::cli {
+namespace {
+
+struct PairOfFiles {
+    explicit PairOfFiles(const std::filesystem::path& stem)
+        : certificate(stem.string() + ".crt"), key(stem.string() + ".key") {}
+
+    std::string certificate;
+    std::string key;
+};
+
+struct FileToWrite {
+    std::string name{};
+    std::string text{};
+};
+
+// Waits until no other command works in the folder. A file system without locks goes without.
+class FolderTurn {
+public:
+    explicit FolderTurn(const std::filesystem::path& folder)
+        : descriptor_(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)) {
+        if (descriptor_ >= 0) ::flock(descriptor_, LOCK_EX);
+    }
+    ~FolderTurn() {
+        if (descriptor_ >= 0) ::close(descriptor_);
+    }
+    FolderTurn(const FolderTurn&) = delete;
+    FolderTurn& operator=(const FolderTurn&) = delete;
+
+private:
+    int descriptor_;
+};
+
+std::string word_for(CertRole role) { return role == CertRole::member ? "member" : "client"; }
+
+PairOfFiles files_of_authority(const std::filesystem::path& folder, CertRole role) {
+    return PairOfFiles(folder / (word_for(role) + "-ca"));
+}
+
+// A link that leads nowhere counts, too.
+bool is_taken(const std::string& file) {
+    struct stat found {};
+    return ::lstat(file.c_str(), &found) == 0;
+}
+
+std::optional<Complaint> make_private_folder(const std::filesystem::path& folder) {
+    if (::mkdir(folder.c_str(), S_IRWXU) == 0 || errno == EEXIST) return std::nullopt;
+    return Complaint{"cannot create " + folder.string() + ": " + std::strerror(errno)};
+}
+
+// All are written before the first gets its name, so that a full disk leaves none.
+std::optional<Complaint> write_together(const std::vector<FileToWrite>& files) {
+    std::vector<AtomicFile> written;
+    for (const auto& [name, text] : files) {
+        auto file = AtomicFile::make(name);
+        if (!file) return file.error();
+        if (auto complaint = file->write(text)) return complaint;
+        written.push_back(std::move(*file));
+    }
+    for (AtomicFile& file : written) {
+        if (auto complaint = file.finish()) return complaint;
+    }
+    return std::nullopt;
+}
+
+Result<tls::Authority, Complaint> load_authority(const PairOfFiles& files, tls::Date now) {
+    if (::access(files.certificate.c_str(), F_OK) != 0 && errno == ENOENT) {
+        return Complaint{
+            "cannot find " + files.certificate +
+            "; create the CAs with gavel cert ca, or use --dir to select their directory"};
+    }
+    const auto certificates = read_certificates(files.certificate);
+    if (!certificates) return certificates.error();
+    const auto key = read_private_key(files.key);
+    if (!key) return key.error();
+    const tls::Certificate& certificate = certificates->front();
+    if (certificates->size() > 1) {
+        return Complaint{
+            files.certificate +
+            " contains several certificates; keep only the CA's own certificate in it"};
+    }
+    if (!certificate.is_authority())
+        return Complaint{files.certificate + " is not a CA certificate"};
+    if (!certificate.belongs_to(*key)) {
+        return Complaint{files.key + " does not match the certificate " + files.certificate};
+    }
+    const auto [begins, ends] = certificate.validity();
+    if (now < begins || now > ends) {
+        return Complaint{files.certificate + " is valid from " + write_rfc3339(begins) + " to " +
+                         write_rfc3339(ends) + ", but the local time is " + write_rfc3339(now)};
+    }
+    return tls::Authority{certificate, *key};
+}
+
+Result<std::vector<std::string>, Complaint> hosts_of(const std::string& file) {
+    const auto refusal = [](const std::string& why) {
+        return Complaint{why + "; specify the hosts with --host"};
+    };
+    const auto certificates = read_certificates(file);
+    if (!certificates) return refusal(certificates.error().text);
+    tls::Names names = certificates->front().names();
+    std::vector<std::string> hosts = std::move(names.dns);
+    hosts.insert(hosts.end(), names.ips.begin(), names.ips.end());
+    if (hosts.empty()) return refusal(file + " contains no host names or IP addresses");
+    for (std::string& host : hosts) {
+        const auto read = tls::read_host(host);
+        if (!read) return refusal(file + ": " + read.error().what);
+        host = *read;
+    }
+    return hosts;
+}
+
+// Nothing may be lost with the file but an older certificate of this key.
+std::optional<Complaint> check_replaceable(const PairOfFiles& files, const tls::Key& key) {
+    const auto refusal = [](const std::string& why) {
+        return Complaint{why + "; --renew does not replace such a file"};
+    };
+    const auto blocks = read_pem_blocks(files.certificate);
+    if (!blocks) return refusal(blocks.error().text);
+    if (blocks->size() > 1)
+        return refusal(files.certificate + " contains more than a single certificate");
+    const auto old = read_certificates(files.certificate);
+    if (!old) return refusal(old.error().text);
+    if (old->front().is_authority()) return refusal(files.certificate + " is a CA certificate");
+    if (old->front().belongs_to(key)) return std::nullopt;
+    return refusal(files.certificate + " does not match the key " + files.key);
+}
+
+Result<tls::Key, Complaint> key_for(const PairOfFiles& files, bool renew) {
+    const bool has_key = is_taken(files.key);
+    if (renew && has_key) return read_private_key(files.key);
+    if (has_key)
+        return Complaint{files.key +
+                         " already exists; use --renew to issue a new certificate for this key"};
+    if (is_taken(files.certificate)) {
+        return Complaint{files.certificate + " exists but its key is missing; restore " +
+                         files.key + " and use --renew, or remove the certificate and try again"};
+    }
+    if (renew) return Complaint{"cannot find " + files.key + "; omit --renew to create a new key"};
+    return tls::Key::generate();
+}
+
+}  // namespace
+
+Result<std::vector<MadeCert>, Complaint> make_authorities(const std::filesystem::path& folder,
+                                                          tls::Validity validity) {
+    if (auto complaint = make_private_folder(folder)) return *complaint;
+    const FolderTurn turn(folder);
+    // Old and new CAs stand in one bundle during a change, and people must tell them apart.
+    const std::string mark = " CA " + random_id().substr(0, 8);
+    std::vector<MadeCert> made;
+    std::vector<FileToWrite> texts;
+    for (const CertRole role : {CertRole::member, CertRole::client}) {
+        const PairOfFiles files = files_of_authority(folder, role);
+        for (const std::string& file : {files.key, files.certificate}) {
+            if (is_taken(file))
+                return Complaint{file + " already exists; use a different --dir for new CAs"};
+        }
+        const auto authority = tls::Authority::found("Gavel " + word_for(role) + mark, validity);
+        texts.push_back({files.key, authority.key.pem()});
+        texts.push_back({files.certificate, authority.certificate.pem()});
+        made.push_back({authority.certificate, files.certificate, files.key});
+    }
+    if (auto complaint = write_together(texts)) return *complaint;
+    return made;
+}
+
+Result<MadeCert, Complaint> make_certificate(const std::filesystem::path& folder, CertOrder order,
+                                             tls::Date now) {
+    const FolderTurn turn(folder);
+    const PairOfFiles ca_files = files_of_authority(folder, order.role);
+    const auto authority = load_authority(ca_files, now);
+    if (!authority) return authority.error();
+    const std::filesystem::path place = folder / (word_for(order.role) + 's');
+    const PairOfFiles files(place / order.subject.name);
+    const auto key = key_for(files, order.renew);
+    if (!key) return key.error();
+    if (is_taken(files.certificate)) {
+        if (auto complaint = check_replaceable(files, *key)) return *complaint;
+    }
+    if (order.role == CertRole::member && order.subject.hosts.empty()) {
+        const auto hosts = hosts_of(files.certificate);
+        if (!hosts) return hosts.error();
+        order.subject.hosts = *hosts;
+    }
+    order.validity.ends = std::min(order.validity.ends, authority->certificate.validity().ends);
+    const auto certificate = authority->sign(order.subject, *key, order.validity);
+    if (!certificate) {
+        return Complaint{ca_files.certificate +
+                         " cannot issue this certificate: " + certificate.error().what};
+    }
+
+    std::vector<FileToWrite> texts;
+    if (!order.renew) texts.push_back({files.key, key->pem()});
+    texts.push_back({files.certificate, certificate->pem()});
+    if (auto complaint = make_private_folder(place)) return *complaint;
+    if (auto complaint = write_together(texts)) return *complaint;
+    return MadeCert{*certificate, files.certificate, files.key};
+}
+
+}  // namespace gavel::cli

@@ -1,0 +1,19 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "cli/arguments/complaint.h"
+#include "tls/certificate.h"
+#include "tls/key.h"
+#include "tls/pem.h"
+
+namespace gavel::cli {
+
+// `file` is as of read_input(), in UTF-8 or UTF-16. A complaint names it.
+Result<std::vector<tls::Certificate>, Complaint> read_certificates(const std::string& file);
+Result<std::vector<tls::PemBlock>, Complaint> read_pem_blocks(const std::string& file);
+Result<tls::Key, Complaint> read_private_key(const std::string& file);
+
+}  // namespace gavel::cli

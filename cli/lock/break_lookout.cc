@@ -1,0 +1,80 @@
+#include "cli/lock/break_lookout.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "base/hex.h"
+#include "cli/client/api_call.h"
+#include "cli/client/json.h"
+#include "cli/output/render.h"
+
+namespace gavel::cli {
+
+namespace {
+
+Call read_until(std::string target, std::chrono::milliseconds each,
+                std::chrono::steady_clock::time_point deadline) {
+    using std::chrono::milliseconds;
+    const auto left = std::chrono::ceil<milliseconds>(deadline - std::chrono::steady_clock::now());
+    return {.target = std::move(target),
+            .attempt_limit = std::clamp(left, milliseconds{1}, each),
+            .patience = left};
+}
+
+std::uint64_t revision_in(const nlohmann::json& document, const char* member) {
+    const auto found = document.find(member);
+    return found != document.end() && found->is_number_unsigned() ? found->get<std::uint64_t>() : 0;
+}
+
+}  // namespace
+
+BreakLookout::BreakLookout(std::string lock, std::string session, std::uint64_t token)
+    : lock_(std::move(lock)), session_(std::move(session)), token_(token), since_(token) {}
+
+BreakLookout::Sight BreakLookout::look(Client& client, Patience patience) {
+    if (is_broken_) return Sight::a_break;
+    const auto deadline = std::chrono::steady_clock::now() + patience.all;
+    // The events alone would tell, but those of thousands who share the lock are many.
+    const std::string target = "/v1/locks/" + percent_encode(lock_) +
+                               "?token=" + std::to_string(token_) +
+                               "&session=" + percent_encode(session_);
+    const auto hold = call_json(client, read_until(target, patience.each, deadline));
+    if (hold) {
+        since_ = std::max(since_, revision_in(*hold, "revision"));
+        return Sight::no_break;
+    }
+    return hold.error().code == "stale-token" ? read_events(client, patience.each, deadline)
+                                              : Sight::none;
+}
+
+BreakLookout::Sight BreakLookout::read_events(Client& client, std::chrono::milliseconds each,
+                                              Deadline deadline) {
+    const auto is_the_break = [this](const nlohmann::json& event) {
+        return text_of(event, "change") == "broken" && text_of(event, "lock") == lock_ &&
+               text_of(event, "session") == session_;
+    };
+    const std::string target = "/v1/watch?wait=0s&locks=" + percent_encode(lock_) + "&since=";
+    while (std::chrono::steady_clock::now() < deadline) {
+        const auto page =
+            call_json(client, read_until(target + std::to_string(since_), each, deadline));
+        // It does not hold the lock any more, and may not read why.
+        is_broken_ = !page && page.error().code == "forbidden";
+        if (is_broken_) return Sight::a_break;
+        // Where the history has dropped the oldest events, the others may still tell.
+        const auto next = page ? revision_in(*page, "since")
+                               : revision_in(parse_json(page.error().body), "oldest_revision");
+        const bool moves_on = next > since_;
+        since_ = std::max(since_, next);
+        if (page) {
+            const auto events = page->contains("events") ? page->at("events") : nlohmann::json();
+            is_broken_ = std::any_of(events.begin(), events.end(), is_the_break);
+            if (is_broken_) return Sight::a_break;
+            if (events.empty()) return Sight::no_break;
+        }
+        if (!moves_on) break;
+    }
+    return Sight::none;
+}
+
+}  // namespace gavel::cli

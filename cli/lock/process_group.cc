@@ -1,0 +1,113 @@
+#include "cli/lock/process_group.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <charconv>
+#include <csignal>
+#include <filesystem>
+#include <fstream>
+#include <optional>
+#include <sstream>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace gavel::cli {
+
+namespace {
+
+// The fields of proc_pid_stat(5) behind the name, which may hold anything.
+std::istringstream status_of(pid_t process) {
+    std::ifstream file("/proc/" + std::to_string(process) + "/stat");
+    std::string text;
+    std::getline(file, text, '\0');
+    return std::istringstream(text.substr(text.rfind(')') + 1));
+}
+
+// What a process is to a group. The dead wait to be buried; those that are gone have been.
+enum class Standing { gone, foreign, dead, stopped, running };
+
+Standing standing_of(pid_t process, pid_t group) {
+    auto fields = status_of(process);
+    char state = 'X';
+    pid_t parent = 0;
+    pid_t found = 0;
+    if (!(fields >> state >> parent >> found) || state == 'X' || found < 0) return Standing::gone;
+    if (found != group) return Standing::foreign;
+    std::string passed_over;
+    for (int i = 0; i < 14; ++i) fields >> passed_over;
+    int threads = 0;
+    fields >> threads;
+    // Of a process whose first thread alone has ended the others go on.
+    if (state == 'Z' && threads <= 1) return Standing::dead;
+    return state == 'T' ? Standing::stopped : Standing::running;
+}
+
+bool lives(Standing standing) {
+    return standing == Standing::stopped || standing == Standing::running;
+}
+
+// None: they cannot be listed.
+std::optional<std::vector<pid_t>> all_processes() {
+    std::vector<pid_t> processes;
+    std::error_code error;
+    for (std::filesystem::directory_iterator at("/proc", error), end; !error && at != end;
+         at.increment(error)) {
+        const std::string name = at->path().filename();
+        pid_t process = 0;
+        std::from_chars(name.data(), name.data() + name.size(), process);
+        if (process > 0) processes.push_back(process);
+    }
+    if (error) return std::nullopt;
+    return processes;
+}
+
+}  // namespace
+
+bool is_or_descends_from(pid_t process, pid_t ancestor) {
+    char state = 0;
+    while (process > 1 && process != ancestor && status_of(process) >> state >> process) {
+    }
+    return process == ancestor;
+}
+
+bool has_a_stopped_process(pid_t group) {
+    const auto processes = all_processes();
+    return processes && std::any_of(processes->begin(), processes->end(), [group](pid_t process) {
+               return standing_of(process, group) == Standing::stopped;
+           });
+}
+
+bool GroupCensus::may_live() {
+    if (::kill(-group_, 0) != 0) return errno == EPERM;
+    // The dead count there until they are buried, and many a container's first process buries none.
+    for (int search = 0; search < 2; ++search) {
+        if (living_ > 0 && lives(standing_of(living_, group_))) return true;
+        if (finds_the_dead_alone()) return false;
+    }
+    return true;
+}
+
+// One that forks and ends during the search leaves a child that is not on the list. So the search
+// counts only if all that have ended had done so before it began.
+bool GroupCensus::finds_the_dead_alone() {
+    living_ = 0;
+    std::set<pid_t> settled;
+    bool is_calm = true;
+    bool has_dead = false;
+    for (const pid_t process : all_processes().value_or(std::vector<pid_t>{})) {
+        const Standing standing = standing_of(process, group_);
+        if (lives(standing)) {
+            living_ = process;
+            settled_.clear();
+            return false;
+        }
+        is_calm = is_calm && (standing == Standing::foreign || settled_.contains(process));
+        has_dead = has_dead || standing == Standing::dead;
+        settled.insert(process);
+    }
+    settled_ = std::move(settled);
+    return is_calm && has_dead;
+}
+
+}  // namespace gavel::cli

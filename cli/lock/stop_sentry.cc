@@ -1,0 +1,61 @@
+#include "cli/lock/stop_sentry.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <array>
+#include <string>
+#include <string_view>
+
+namespace gavel::cli {
+
+namespace {
+
+constexpr int sentry_interval_ms = 20;
+
+// `status` is an open proc_pid_stat(5): the state follows the name, which may hold anything.
+bool shows_a_stop(int status) {
+    std::array<char, 128> bytes{};
+    if (::pread(status, bytes.data(), bytes.size() - 1, 0) <= 0) return false;
+    const std::string_view text(bytes.data());
+    const std::string_view state = text.substr(text.rfind(')') + 1, 2);
+    return state == " T" || state == " t";
+}
+
+// Runs after fork() in a program with threads, so it allocates nothing.
+[[noreturn]] void stand_sentry(int status, pid_t parent, pid_t group, const Warden& warden) {
+    ::setpgid(0, 0);
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    // A CONT may come before the parent has stopped, so it is repeated.
+    while (::getppid() == parent) {
+        ::poll(nullptr, 0, sentry_interval_ms);
+        if (!shows_a_stop(status) && !warden.has_killed())
+            ::kill(group > 1 ? -group : parent, SIGCONT);
+    }
+    ::_exit(0);
+}
+
+}  // namespace
+
+StopSentry::StopSentry(pid_t command, const Warden& warden) {
+    const std::string file = "/proc/" + std::to_string(command) + "/stat";
+    const int status = ::open(file.c_str(), O_RDONLY | O_CLOEXEC);
+    if (status < 0) return;
+    const pid_t parent = ::getpid();
+    const pid_t group = ::getpgrp();
+    pid_ = ::fork();
+    if (pid_ == 0) stand_sentry(status, parent, group, warden);
+    ::close(status);
+}
+
+StopSentry::~StopSentry() {
+    if (pid_ < 0) return;
+    ::kill(pid_, SIGKILL);
+    ::waitpid(pid_, nullptr, 0);
+}
+
+}  // namespace gavel::cli

@@ -1,0 +1,353 @@
+#include "cli/lock/supervisor.h"
+
+#include <poll.h>
+#include <signal.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+
+#include "base/invariant.h"
+#include "cli/arguments/duration.h"
+#include "cli/exit_code.h"
+#include "cli/lock/stop_sentry.h"
+#include "cli/lock/warden.h"
+
+namespace gavel::cli {
+
+namespace {
+
+// Nothing tells when the last one of a group has ended whose leader has.
+constexpr std::chrono::milliseconds group_interval{20};
+// Nor that `fg` has brought us to the foreground, when only the child was stopped.
+constexpr std::chrono::milliseconds terminal_interval{100};
+// Nor when one of the group stops itself that was told too late that it has the terminal.
+constexpr std::chrono::seconds told_too_late{2};
+
+// Those of a group that are ending anyway have ended by then.
+constexpr std::chrono::seconds ending_time{1};
+
+// A timer that counts suspended time: after a wake-up the loss is judged at once.
+class BootTimer {
+public:
+    BootTimer() : fd_(::timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK)) {
+        invariant(fd_ >= 0, "there is a timer");
+    }
+    ~BootTimer() { ::close(fd_); }
+    BootTimer(const BootTimer&) = delete;
+    BootTimer& operator=(const BootTimer&) = delete;
+
+    int fd() const { return fd_; }
+
+    void set(BootClock::time_point when) {
+        itimerspec setting{};
+        if (when != BootClock::time_point::max()) {
+            const auto since_boot = when.time_since_epoch();
+            const auto seconds = std::chrono::floor<std::chrono::seconds>(since_boot);
+            setting.it_value.tv_sec = seconds.count();
+            setting.it_value.tv_nsec = (since_boot - seconds).count();
+        }
+        ::timerfd_settime(fd_, TFD_TIMER_ABSTIME, &setting, nullptr);
+    }
+
+private:
+    int fd_;
+};
+
+// A `gavel lock` around this one kills it when that lock is about to pass on: no time is left then.
+OnLost task_of_warden(const Tenure& tenure) {
+    return tenure.within_another && tenure.on_lost == OnLost::term ? OnLost::kill : tenure.on_lost;
+}
+
+// What a script starts with & ignores INT and reads no terminal. It must leave the script its own.
+bool may_take_terminal() { return !is_ignored(SIGINT) || ::isatty(STDIN_FILENO) == 1; }
+
+class Supervisor {
+public:
+    Supervisor(Child& child, SignalQueue& signals, const SessionKeeper& keeper,
+               const Tenure& tenure, Messages& messages)
+        : child_(child),
+          signals_(signals),
+          keeper_(keeper),
+          on_lost_(tenure.on_lost),
+          within_another_(tenure.within_another),
+          is_run_by_gavel_(tenure.within_another || tenure.within_a_watch),
+          shares_terminal_(tenure.shares_terminal),
+          messages_(messages),
+          jeopardy_(tenure.lock, tenure.session, tenure.on_lost),
+          warden_(child.pid(), keeper.lease(), task_of_warden(tenure)) {}
+
+    int run() {
+        if (on_lost_ != OnLost::none && !warden_.stands()) {
+            messages_.say(
+                "cannot start the watchdog process; the command will keep running if gavel is "
+                "killed",
+                Tone::warning);
+        }
+        for (;;) {
+            pass_signals_on();
+            // The lease comes before the child is woken from a stop: it must not run without it.
+            judge();
+            look_for_survivors();
+            if (const auto code = child_.poll()) {
+                if (!awaits_others())
+                    return stage_ == LossStage::held && !warden_.has_killed()
+                               ? cut_short_.value_or(*code)
+                               : exit_lock_lost;
+                wait();
+            } else if (may_take_terminal() && child_.give_terminal()) {
+                given_ = BootClock::now();
+            } else if (child_.take_stopped() && is_stopped_by_user()) {
+                stop_with_child();
+            } else {
+                wait_for_terminal();
+                wait();
+            }
+        }
+    }
+
+private:
+    // The lock covers what the child has left in its group.
+    bool awaits_others() {
+        const auto now = BootClock::now();
+        if (!ended_at_) {
+            ended_at_ = now;
+            child_.take_terminal_back();
+        }
+        if (!child_.has_left_others()) return false;
+        if (stage_ == LossStage::lost && (!killed_at_ || told_of_survivors_)) return false;
+        if (stage_ == LossStage::held && now >= *ended_at_ + ending_time &&
+            !std::exchange(told_of_others_, true)) {
+            messages_.say(
+                "the command has exited; holding the lock for the processes that remain in process "
+                "group " +
+                    std::to_string(child_.pid()),
+                Tone::warning);
+        }
+        wake_up_ = std::min(wake_up_, now + (told_of_others_ ? terminal_interval : group_interval));
+        return true;
+    }
+
+    void pass_to_others(int signal) {
+        if (signal == SIGTSTP) {
+            child_.signal(SIGSTOP);  // A group of orphans does not heed TSTP.
+            ::raise(SIGTSTP);
+            let_in(SIGTSTP);
+            judge();
+            child_.signal(SIGCONT);
+        } else if (signal == SIGINT || signal == SIGQUIT || signal == SIGTERM) {
+            child_.signal(SIGTERM);  // A shell makes what it starts with & deaf to the other two.
+            if (!stays_ignored(signal)) cut_short_ = exit_by_signal(signal);
+        } else if (signal == SIGHUP || signal == SIGUSR1 || signal == SIGUSR2) {
+            child_.signal(signal);
+        }
+    }
+
+    // KILL does not end what runs as another user, or what hangs in the kernel.
+    void look_for_survivors() {
+        if (!killed_at_ || told_of_survivors_) return;
+        if (BootClock::now() < *killed_at_ + ending_time) {
+            wake_up_ = std::min(wake_up_, *killed_at_ + ending_time);
+        } else if (!child_.poll() || child_.has_left_others()) {
+            told_of_survivors_ = true;
+            messages_.say("cannot kill process group " + std::to_string(child_.pid()) +
+                              "; it is still running without the lock",
+                          Tone::bad);
+        }
+    }
+
+    bool is_stopped_by_user() const {
+        // The `gavel lock` around us takes the terminal for a pager without telling us.
+        const bool lost_terminal = within_another_ && child_.asks_for_terminal();
+        return stops_with_us_ || (child_.has_terminal() && !lost_terminal);
+    }
+
+    void pass_signals_on() {
+        while (const auto signal = signals_.take()) {
+            if (ended_at_) {
+                pass_to_others(*signal);
+            } else if (*signal == SIGCONT) {
+                child_.resume();
+            } else if (*signal == SIGTTIN || *signal == SIGTTOU) {
+                let_others_have_the_terminal();
+            } else if (*signal != SIGCHLD && *signal != SIGPIPE) {
+                stops_with_us_ = stops_with_us_ || *signal == SIGTSTP;
+                child_.signal(*signal);
+            }
+        }
+    }
+
+    // `gavel lock … | less`: the pager is stopped that wants a key after the command had asked for
+    // a password, or that came later than the command. Who had to ask once can do so again.
+    void let_others_have_the_terminal() {
+        const bool had_to_ask = given_ != BootClock::time_point{};
+        if ((had_to_ask || shares_terminal_) && child_.give_up_terminal()) ::kill(0, SIGCONT);
+    }
+
+    void judge() {
+        keeper_.take_news();
+        Lease lease = keeper_.lease();
+        // A keep-alive that is confirmed afterwards brings nobody back.
+        if (warden_.has_killed()) lease.confirmed = BootClock::now() - lease.ttl;
+        const auto now = BootClock::now();
+        const auto decision = judge_loss(lease, on_lost_, stage_, next_look_, now);
+        if (decision.signal != 0) child_.signal(decision.signal);
+        if (decision.signal == SIGKILL) killed_at_ = now;
+        warden_.set_deadline(decision.stage == LossStage::held
+                                 ? lease.kill_due()
+                                 : std::min(decision.next_look, now + lease.ttl));
+        if (decision.stage != stage_) tell(decision, lease);
+        stage_ = decision.stage;
+        next_look_ = wake_up_ = decision.next_look;
+        if (stage_ != LossStage::held) return;
+        if (const auto news = jeopardy_.look(lease, keeper_.trouble(), now)) {
+            messages_.say(*news, jeopardy_.lasts() ? Tone::warning : Tone::good);
+        }
+        wake_up_ = std::min(next_look_, jeopardy_.next_look(lease));
+    }
+
+    void tell(const LossDecision& decision, const Lease& lease) const {
+        std::string why = "no keep-alive was confirmed in time";
+        if (lease.ended) why = "the session expired or was closed";
+        if (lease.broken) why = "another client broke the lock";
+        if (decision.signal == SIGTERM) {
+            messages_.say("lock lost: " + why + "; sending SIGTERM to the command", Tone::bad);
+        } else if (decision.signal == SIGKILL) {
+            messages_.say("lock lost: " + why + "; killing the command", Tone::bad);
+        } else {
+            messages_.say("lock lost: " + why + "; the command is still running without the lock",
+                          Tone::bad);
+        }
+    }
+
+    // What a child needs that asks for it, or has just been given it.
+    void wait_for_terminal() {
+        const bool asks = child_.asks_for_terminal();
+        if (!asks && BootClock::now() >= given_ + told_too_late) return;
+        if (!asks) child_.wake_others();
+        if (asks && is_run_by_gavel_ && may_take_terminal() && stage_ == LossStage::held)
+            ask_for_terminal();
+        wake_up_ = std::min(wake_up_, BootClock::now() + terminal_interval);
+    }
+
+    // The `gavel` around us gives the terminal to who is stopped for want of it. Our child is,
+    // and is not woken before the lease was looked at.
+    void ask_for_terminal() {
+        ::kill(0, SIGTTIN);
+        let_in(SIGTTIN);
+        judge();
+    }
+
+    void wait() {
+        constexpr std::chrono::milliseconds between_tries{50};
+        messages_.try_again();
+        if (messages_.are_owed()) wake_up_ = std::min(wake_up_, BootClock::now() + between_tries);
+        timer_.set(wake_up_);
+        std::array<pollfd, 3> sources{{{.fd = signals_.fd(), .events = POLLIN, .revents = 0},
+                                       {.fd = timer_.fd(), .events = POLLIN, .revents = 0},
+                                       {.fd = keeper_.fd(), .events = POLLIN, .revents = 0}}};
+        ::poll(sources.data(), sources.size(), -1);
+    }
+
+    // ^Z: give the terminal back and stop as well, so that the shell sees its job stopped. When the
+    // shell continues us, the lease may have lapsed meanwhile.
+    void stop_with_child() {
+        stop_until_woken();
+        judge();
+        if (stage_ != LossStage::lost || on_lost_ == OnLost::none) child_.resume();
+    }
+
+    void stop_until_woken() {
+        const StopSentry sentry(child_.pid(), warden_);
+        stops_with_us_ = false;
+        const bool by_key = child_.stopped_by() == SIGTSTP;
+        const bool came_to_child_alone = child_.has_terminal();
+        child_.take_terminal_back();
+        // The script or the pipeline around us stops as well. With us it waits, and has gone when
+        // we are continued.
+        if (came_to_child_alone) ::kill(0, SIGTSTP);
+        if (by_key) {
+            // Unlike STOP it does nothing where no shell could wake us, as in `ssh -t`.
+            if (!came_to_child_alone) ::kill(::getpid(), SIGTSTP);
+            let_in(SIGTSTP);
+        } else {
+            ::kill(::getpid(), SIGSTOP);
+        }
+    }
+
+    Child& child_;
+    SignalQueue& signals_;
+    const SessionKeeper& keeper_;
+    const OnLost on_lost_;
+    const bool within_another_;
+    const bool is_run_by_gavel_;
+    const bool shares_terminal_;
+    Messages& messages_;
+    BootTimer timer_{};
+    Jeopardy jeopardy_;
+    Warden warden_;
+    std::optional<BootClock::time_point> ended_at_{};  // Of the child; its group may go on.
+    std::optional<BootClock::time_point> killed_at_{};
+    bool told_of_others_ = false;
+    bool told_of_survivors_ = false;
+    std::optional<int> cut_short_{};  // The exit code, if a signal came for the rest of the group.
+    LossStage stage_ = LossStage::held;
+    bool stops_with_us_ = false;         // ^Z came to us, for the child has no terminal.
+    BootClock::time_point given_{};      // When the child was given the terminal that it asked for.
+    BootClock::time_point next_look_{};  // Of the loss.
+    BootClock::time_point wake_up_{};    // Of whatever is due first.
+};
+
+}  // namespace
+
+int supervise(Child& child, SignalQueue& signals, const SessionKeeper& keeper, const Tenure& tenure,
+              Messages& messages) {
+    const int code = Supervisor(child, signals, keeper, tenure, messages).run();
+    child.take_terminal_back();
+    return code;
+}
+
+int wait_for(Child& child, SignalQueue& signals, int& signalled) {
+    BootClock::time_point resumed_at{};
+    for (;;) {
+        while (const auto signal = signals.take()) {
+            if (*signal == SIGCHLD || *signal == SIGPIPE || *signal == SIGTTOU) continue;
+            if (*signal == SIGCONT) {
+                child.resume();
+                resumed_at = BootClock::now();
+            } else {
+                if (signalled != SIGTERM && signalled != SIGHUP) signalled = *signal;
+                child.signal(*signal);
+            }
+        }
+        if (const auto code = child.poll()) return *code;
+        if (may_take_terminal() && child.asks_for_terminal()) {
+            // In the background our whole job asks in its turn: of a shell, or of a `gavel` around.
+            if (!child.give_terminal()) ::kill(0, SIGTTIN);
+            if (!child.asks_for_terminal()) continue;
+        } else if (child.take_stopped() && (child.wants_terminal() || child.has_terminal())) {
+            // The shell sees its job stopped and, at `fg`, gives us the terminal and wakes us.
+            // The script around us has to stop, too, or its shell never comes back.
+            const bool by_key = child.has_terminal() && child.stopped_by() == SIGTSTP;
+            child.take_terminal_back();
+            ::kill(by_key ? 0 : ::getpid(), by_key ? SIGTSTP : SIGSTOP);
+            child.resume();
+            resumed_at = BootClock::now();
+            continue;
+        }
+        // A CONT reaches a group one by one. The first may read from the background at once, and
+        // the rest of that CONT undoes the TTIN for all but itself.
+        const bool may_stop_alone = child.wants_terminal() && !child.has_terminal() &&
+                                    child.stopped_by() == 0 &&
+                                    BootClock::now() < resumed_at + told_too_late;
+        const bool looks_again = may_stop_alone || child.asks_for_terminal();
+        pollfd source{.fd = signals.fd(), .events = POLLIN, .revents = 0};
+        const int ready =
+            ::poll(&source, 1, looks_again ? static_cast<int>(terminal_interval.count()) : -1);
+        if (ready == 0 && may_stop_alone) child.wake_others();
+    }
+}
+
+}  // namespace gavel::cli

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <iosfwd>
+#include <string>
+
+#include "cli/lock/child.h"
+#include "cli/lock/jeopardy.h"
+#include "cli/lock/lease.h"
+#include "cli/output/messages.h"
+#include "cli/lock/session_keeper.h"
+#include "cli/lock/signals.h"
+
+namespace gavel::cli {
+
+// The lock that a child runs under.
+struct Tenure {
+    std::string lock{};
+    std::string session{};
+    OnLost on_lost = OnLost::term;
+    bool within_another = false;   // Another `gavel lock` runs this one.
+    bool within_a_watch = false;   // `gavel watch --exec` does.
+    bool shares_terminal = false;  // With others of our group, who get it when they ask for it.
+};
+
+// Watches over a child that runs under a lock: passes signals on, judges the loss of the session
+// and tells when it is in jeopardy, and hands the terminal to and fro. Returns once the child's
+// whole group has ended: the child's exit code, or 122 if the lock was lost.
+int supervise(Child& child, SignalQueue& signals, const SessionKeeper& keeper, const Tenure& tenure,
+              Messages& messages);
+
+// The same without a lock: returns the child's exit code; `signalled` becomes the signal that was
+// passed on to it last, but TERM and HUP stay. A child that wants the terminal needs SIGCONT among
+// the signals.
+int wait_for(Child& child, SignalQueue& signals, int& signalled);
+
+}  // namespace gavel::cli

@@ -1,0 +1,82 @@
+#include "cli/lock/warden.h"
+
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cerrno>
+#include <csignal>
+#include <new>
+#include <utility>
+
+namespace gavel::cli {
+
+struct Warden::Shared {
+    std::atomic<BootClock::time_point> kill_at;
+    std::atomic<bool> has_killed{false};
+    static_assert(decltype(kill_at)::is_always_lock_free, "a lock would not span two processes");
+};
+
+Warden::Warden(pid_t group, const Lease& lease, OnLost on_lost) {
+    if (on_lost == OnLost::none) return;
+    void* page =
+        ::mmap(nullptr, sizeof(Shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (page == MAP_FAILED) return;
+    shared_ = new (page) Shared{.kill_at = lease.kill_due()};
+    const pid_t parent = ::getpid();
+    pid_ = ::fork();
+    if (pid_ == 0) keep_watch(parent, group, lease, on_lost);
+}
+
+Warden::~Warden() {
+    if (stands()) {
+        ::kill(pid_, SIGKILL);
+        ::waitpid(pid_, nullptr, 0);
+    }
+    if (shared_ != nullptr) ::munmap(shared_, sizeof(Shared));
+}
+
+void Warden::set_deadline(BootClock::time_point kill_at) {
+    if (stands()) shared_->kill_at = kill_at;
+}
+
+bool Warden::has_killed() const { return stands() && shared_->has_killed; }
+
+// Runs after fork() in a program with threads, so it allocates nothing.
+void Warden::keep_watch(pid_t parent, pid_t group, const Lease& lease, OnLost on_lost) {
+    sigset_t all;
+    sigfillset(&all);
+    ::sigprocmask(SIG_SETMASK, &all, nullptr);
+    ::setsid();
+    ::prctl(PR_SET_NAME, "lock-warden");  // `pkill gavel` must not find it.
+    ::prctl(PR_SET_PDEATHSIG, SIGHUP);
+    ::closefrom(0);  // Readers of a pipe would wait for it.
+
+    // If gavel is killed, the command receives TERM, the rest of its group receives TERM once the
+    // command has exited, and all receive KILL after the grace period. If gavel is only stopped,
+    // the group receives KILL before the TTL expires.
+    const BootClock::duration slack = std::min(lease.ttl / 40, std::chrono::milliseconds(250));
+    const timespec nap{.tv_sec = 0, .tv_nsec = slack.count()};
+    auto grace_until = BootClock::time_point::max();
+    bool has_asked = false;
+    while (BootClock::now() < std::min(grace_until, shared_->kill_at.load() + slack)) {
+        if (::getppid() != parent && grace_until == BootClock::time_point::max()) {
+            if (on_lost == OnLost::kill) break;
+            grace_until = BootClock::now() + lease.grace();
+        }
+        // The kernel has sent the command TERM. A second one would cut its tidying short.
+        const bool is_time = grace_until != BootClock::time_point::max() && ::kill(group, 0) != 0;
+        if (is_time && !std::exchange(has_asked, true)) ::kill(-group, SIGTERM);
+        ::sigtimedwait(&all, nullptr, &nap);
+        // The number of a group that has ended may become another's.
+        if (::kill(-group, 0) != 0 && errno == ESRCH) ::_exit(0);
+    }
+    shared_->has_killed = true;
+    ::kill(-group, SIGKILL);
+    ::_exit(0);
+}
+
+}  // namespace gavel::cli
