@@ -45,7 +45,7 @@ struct Executed {
     std::uint64_t applied{};  // What the outcome is told as of: a repeat's is the first one's.
     std::vector<statemachine::Ptr<statemachine::KeyValue>> got{};  // As in statemachine::Applied.
     // Of a repeat: what the first execution gave is over, which the outcome says in place of the
-    // first one (statemachine/repeats.h).
+    // first one (statemachine/deduplication/repeats.h).
     bool over{};
     statemachine::Ptr<statemachine::Rights> certified{};  // As in statemachine::Applied.
 };

@@ -8,8 +8,8 @@
 #include "core/roster.h"
 #include "core/weight.h"
 #include "proto/codec.h"
-#include "statemachine/repeats.h"
-#include "statemachine/rows.h"
+#include "statemachine/deduplication/repeats.h"
+#include "statemachine/rows/rows.h"
 
 namespace gavel::core {
 

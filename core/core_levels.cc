@@ -4,7 +4,7 @@
 #include <cstdlib>
 
 #include "core/core.h"
-#include "statemachine/level_1.h"
+#include "statemachine/legacy/level_1.h"
 
 namespace gavel::core {
 

@@ -6,7 +6,7 @@
 #include <variant>
 #include <vector>
 
-#include "statemachine/key_view.h"
+#include "statemachine/keys/key_view.h"
 #include "statemachine/state.h"
 
 namespace gavel::persistence {

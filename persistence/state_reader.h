@@ -7,7 +7,7 @@
 #include "base/result.h"
 #include "persistence/storage_error.h"
 #include "proto/peer_message.h"
-#include "statemachine/ready_rows.h"
+#include "statemachine/rows/ready_rows.h"
 #include "statemachine/state.h"
 
 namespace gavel::persistence {

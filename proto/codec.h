@@ -9,7 +9,7 @@
 #include "paxos/records.h"
 #include "proto/peer_message.h"
 #include "statemachine/commands.h"
-#include "statemachine/key_view.h"
+#include "statemachine/keys/key_view.h"
 #include "statemachine/limits.h"
 #include "statemachine/state.h"
 

@@ -13,7 +13,7 @@
 #include "proto/state.pb.h"
 #include "proto/wire.h"
 #include "statemachine/limits.h"
-#include "statemachine/sharing.h"
+#include "statemachine/locks/sharing.h"
 
 namespace gavel::proto {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "statemachine/level_1.h"
+#include "statemachine/legacy/level_1.h"
 
 namespace gavel::statemachine {
 

@@ -14,10 +14,10 @@
 #include "base/result.h"
 #include "statemachine/commands.h"
 #include "statemachine/deduplication/use.h"
-#include "statemachine/key_view.h"
+#include "statemachine/keys/key_view.h"
 #include "statemachine/limits.h"
 #include "statemachine/outcomes.h"
-#include "statemachine/past.h"
+#include "statemachine/keys/past.h"
 #include "statemachine/state.h"
 
 namespace gavel::statemachine {

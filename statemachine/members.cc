@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/invariant.h"
-#include "statemachine/level_1.h"
+#include "statemachine/legacy/level_1.h"
 
 namespace gavel::statemachine {
 namespace {

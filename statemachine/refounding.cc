@@ -7,7 +7,7 @@
 
 #include "base/invariant.h"
 #include "statemachine/access/registry.h"
-#include "statemachine/row_hash.h"
+#include "statemachine/rows/row_hash.h"
 
 namespace gavel::statemachine {
 namespace {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/invariant.h"
-#include "statemachine/row_hash.h"
+#include "statemachine/rows/row_hash.h"
 
 namespace gavel::statemachine {
 

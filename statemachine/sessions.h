@@ -8,7 +8,7 @@
 
 #include "statemachine/commands.h"
 #include "statemachine/limits.h"
-#include "statemachine/quotas.h"
+#include "statemachine/keys/quotas.h"
 #include "statemachine/step.h"
 
 namespace gavel::statemachine {

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "statemachine/outcomes.h"
-#include "statemachine/rows.h"
+#include "statemachine/rows/rows.h"
 #include "statemachine/state.h"
 
 namespace gavel::statemachine {

@@ -9,7 +9,7 @@
 #include "api/resources/resources.h"
 #include "base/hash.h"
 #include "statemachine/limits.h"
-#include "statemachine/repeats.h"
+#include "statemachine/deduplication/repeats.h"
 
 namespace gavel::api {
 namespace {

@@ -9,7 +9,7 @@
 #include "api/json/json.h"
 #include "api/json/schema_book.h"
 #include "api/resources/resources.h"
-#include "statemachine/schemas.h"
+#include "statemachine/keys/schemas.h"
 
 namespace gavel::api {
 namespace {

@@ -11,7 +11,7 @@
 #include "api/json/json_schema.h"
 #include "api/problem.h"
 #include "statemachine/commands.h"
-#include "statemachine/past.h"
+#include "statemachine/keys/past.h"
 
 namespace gavel::api {
 

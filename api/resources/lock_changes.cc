@@ -14,7 +14,7 @@
 #include "api/resources/resources.h"
 #include "base/complete.h"
 #include "statemachine/limits.h"
-#include "statemachine/sharing.h"
+#include "statemachine/locks/sharing.h"
 
 namespace gavel::api {
 namespace {

@@ -16,8 +16,8 @@
 #include "api/watch/filter_asked_for.h"
 #include "api/watch/watch_rights.h"
 #include "api/watch/watch_stream.h"
-#include "statemachine/digest.h"
-#include "statemachine/touches.h"
+#include "statemachine/rows/digest.h"
+#include "statemachine/locks/touches.h"
 
 namespace gavel::api {
 namespace {

@@ -15,7 +15,7 @@
 #include "daemon/bootstrap.h"
 #include "proto/codec.h"
 #include "proto/row_order.h"
-#include "statemachine/row_hash.h"
+#include "statemachine/rows/row_hash.h"
 
 namespace gavel::daemon {
 

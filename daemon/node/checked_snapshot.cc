@@ -4,7 +4,7 @@
 
 #include "daemon/log.h"
 #include "proto/codec.h"
-#include "statemachine/row_hash.h"
+#include "statemachine/rows/row_hash.h"
 
 namespace gavel::daemon {
 

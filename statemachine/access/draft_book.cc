@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "statemachine/row_hash.h"
+#include "statemachine/rows/row_hash.h"
 
 namespace gavel::statemachine {
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "statemachine/access/book.h"
-#include "statemachine/rows.h"
+#include "statemachine/rows/rows.h"
 
 namespace gavel::statemachine {
 

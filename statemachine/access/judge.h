@@ -4,9 +4,9 @@
 
 #include "statemachine/access/book.h"
 #include "statemachine/commands.h"
-#include "statemachine/keys.h"
+#include "statemachine/keys/keys.h"
 #include "statemachine/levels.h"
-#include "statemachine/locks.h"
+#include "statemachine/locks/locks.h"
 #include "statemachine/sessions.h"
 
 namespace gavel::statemachine {

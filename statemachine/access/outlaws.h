@@ -4,8 +4,8 @@
 
 #include "statemachine/access/book.h"
 #include "statemachine/commands.h"
-#include "statemachine/keys.h"
-#include "statemachine/locks.h"
+#include "statemachine/keys/keys.h"
+#include "statemachine/locks/locks.h"
 #include "statemachine/sessions.h"
 
 // What a change of access leaves without a right.

@@ -7,7 +7,7 @@
 
 #include "base/invariant.h"
 #include "statemachine/access/draft_book.h"
-#include "statemachine/keys.h"
+#include "statemachine/keys/keys.h"
 
 namespace gavel::statemachine {
 namespace {

@@ -2,7 +2,7 @@
 
 #include "base/invariant.h"
 #include "statemachine/limits.h"
-#include "statemachine/row_hash.h"
+#include "statemachine/rows/row_hash.h"
 
 namespace gavel::statemachine {
 

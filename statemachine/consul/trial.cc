@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "statemachine/draft.h"
+#include "statemachine/keys/draft.h"
 
 namespace gavel::statemachine {
 namespace {

@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "statemachine/consul/key_delays.h"
-#include "statemachine/keys.h"
+#include "statemachine/keys/keys.h"
 #include "statemachine/sessions.h"
 
 namespace gavel::statemachine {

@@ -6,7 +6,7 @@
 #include "statemachine/deduplication/admission.h"
 #include "statemachine/deduplication/write_records.h"
 #include "statemachine/limits.h"
-#include "statemachine/sequenced_key.h"
+#include "statemachine/deduplication/sequenced_key.h"
 
 namespace gavel::statemachine {
 

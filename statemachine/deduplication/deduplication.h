@@ -9,7 +9,7 @@
 #include "statemachine/deduplication/client_sequences.h"
 #include "statemachine/deduplication/plain_keys.h"
 #include "statemachine/deduplication/use.h"
-#include "statemachine/idempotency.h"
+#include "statemachine/deduplication/idempotency.h"
 
 namespace gavel::statemachine {
 

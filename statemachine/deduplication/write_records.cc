@@ -5,7 +5,7 @@
 #include "base/complete.h"
 #include "base/hash.h"
 #include "base/invariant.h"
-#include "statemachine/row_hash.h"
+#include "statemachine/rows/row_hash.h"
 
 namespace gavel::statemachine {
 namespace {

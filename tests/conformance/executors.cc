@@ -5,7 +5,7 @@
 
 #include "base/invariant.h"
 #include "proto/codec.h"
-#include "statemachine/row_hash.h"
+#include "statemachine/rows/row_hash.h"
 
 namespace gavel::paxos {
 

@@ -6,7 +6,7 @@
 #include "daemon/node/backup.h"
 #include "persistence/journal.h"
 #include "proto/codec.h"
-#include "statemachine/row_hash.h"
+#include "statemachine/rows/row_hash.h"
 #include "tests/fuzz/samples.h"
 #include "tests/fuzz/target.h"
 #include "tests/unit/persistence/scratch.h"

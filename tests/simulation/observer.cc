@@ -508,7 +508,7 @@ void Observer::on_answer(MemberId by, const api::Executed& answer) const {
     if (answer.over) return;  // The client who knows what it was holds that to be true.
     const auto executed = outcomes_.find(answer.revision);
     Outcome outcome = answer.outcome;
-    // The answer may name another of the locks that were asked for (statemachine/repeats.cc).
+    // The answer may name another of the locks that were asked for (statemachine/deduplication/repeats.cc).
     auto* told = std::get_if<LockRefused>(&outcome);
     if (told != nullptr && told->reason == LockRefused::Reason::held &&
         executed != outcomes_.end()) {

@@ -5,7 +5,7 @@
 #include <variant>
 #include <vector>
 
-#include "statemachine/sharing.h"
+#include "statemachine/locks/sharing.h"
 #include "tests/simulation/failure.h"
 
 namespace gavel::simulation {

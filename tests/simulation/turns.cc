@@ -4,7 +4,7 @@
 #include <iterator>
 #include <variant>
 
-#include "statemachine/sharing.h"
+#include "statemachine/locks/sharing.h"
 #include "tests/simulation/failure.h"
 
 namespace gavel::simulation {

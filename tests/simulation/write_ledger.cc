@@ -4,7 +4,7 @@
 #include <utility>
 #include <variant>
 
-#include "statemachine/sequenced_key.h"
+#include "statemachine/deduplication/sequenced_key.h"
 #include "tests/simulation/failure.h"
 
 namespace gavel::simulation {

@@ -120,7 +120,7 @@ def counted_fields(texts: Texts) -> Iterator[str]:
             count = re.compile(rf'static_assert\(fields_of<[\w:]*\b{struct}> ==')
             if len(count.findall(codecs)) < 2:
                 yield f'{header}: encoder and decoder do not both count the fields of {struct}'
-            if header in ROWS and not count.search(texts['statemachine/row_hash.cc']):
+            if header in ROWS and not count.search(texts['statemachine/rows/row_hash.cc']):
                 yield f'{header}: the hash does not count the fields of {struct}'
 
 

@@ -8,7 +8,7 @@
 #include "proto/codec.h"
 #include "proto/levels.h"
 #include "statemachine/access/book.h"
-#include "statemachine/repeats.h"
+#include "statemachine/deduplication/repeats.h"
 
 namespace gavel::api::testing {
 

@@ -2,7 +2,7 @@
 
 #include "core/alarms.h"
 #include "core/row_room.h"
-#include "statemachine/rows.h"
+#include "statemachine/rows/rows.h"
 #include "tests/support/alarms.h"
 #include "tests/unit/core/core_cluster.h"
 

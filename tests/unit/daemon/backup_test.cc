@@ -7,7 +7,7 @@
 
 #include "daemon/node/checked_snapshot.h"
 #include "proto/codec.h"
-#include "statemachine/row_hash.h"
+#include "statemachine/rows/row_hash.h"
 #include "tests/unit/core/old_reader.h"
 
 namespace gavel::daemon {

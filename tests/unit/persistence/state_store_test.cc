@@ -12,7 +12,7 @@
 
 #include "base/prng.h"
 #include "proto/codec.h"
-#include "statemachine/rows.h"
+#include "statemachine/rows/rows.h"
 #include "tests/unit/persistence/scratch.h"
 
 namespace gavel::persistence {

@@ -4,8 +4,8 @@
 #include <memory>
 #include <string>
 
-#include "statemachine/row_hash.h"
-#include "statemachine/rows.h"
+#include "statemachine/rows/row_hash.h"
+#include "statemachine/rows/rows.h"
 #include "tests/unit/proto/samples.h"
 
 namespace gavel::proto {

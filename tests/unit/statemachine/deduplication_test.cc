@@ -2,7 +2,7 @@
 
 #include "statemachine/deduplication/write_records.h"
 #include "statemachine/refounding.h"
-#include "statemachine/sequenced_key.h"
+#include "statemachine/deduplication/sequenced_key.h"
 #include "tests/unit/statemachine/driver.h"
 
 namespace gavel::statemachine {

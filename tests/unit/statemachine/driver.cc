@@ -4,7 +4,7 @@
 
 #include <set>
 
-#include "statemachine/row_hash.h"
+#include "statemachine/rows/row_hash.h"
 
 namespace gavel::statemachine {
 

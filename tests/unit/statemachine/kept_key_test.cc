@@ -1,4 +1,4 @@
-#include "statemachine/kept_key.h"
+#include "statemachine/keys/kept_key.h"
 
 #include <gtest/gtest.h>
 

@@ -6,7 +6,7 @@
 
 #include "chance.h"
 #include "driver.h"
-#include "statemachine/row_hash.h"
+#include "statemachine/rows/row_hash.h"
 
 namespace gavel::statemachine {
 namespace {

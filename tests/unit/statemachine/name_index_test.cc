@@ -1,4 +1,4 @@
-#include "statemachine/name_index.h"
+#include "statemachine/containers/name_index.h"
 
 #include <gtest/gtest.h>
 

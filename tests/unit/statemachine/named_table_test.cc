@@ -1,4 +1,4 @@
-#include "statemachine/named_table.h"
+#include "statemachine/containers/named_table.h"
 
 #include <gtest/gtest.h>
 

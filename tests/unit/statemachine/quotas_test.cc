@@ -1,4 +1,4 @@
-#include "statemachine/quotas.h"
+#include "statemachine/keys/quotas.h"
 
 #include <gmock/gmock.h>
 

@@ -1,4 +1,4 @@
-#include "statemachine/ready_rows.h"
+#include "statemachine/rows/ready_rows.h"
 
 #include <gtest/gtest.h>
 
@@ -8,9 +8,9 @@
 
 #include "base/prng.h"
 #include "driver.h"
-#include "statemachine/keys.h"
-#include "statemachine/row_hash.h"
-#include "statemachine/rows.h"
+#include "statemachine/keys/keys.h"
+#include "statemachine/rows/row_hash.h"
+#include "statemachine/rows/rows.h"
 
 namespace gavel::statemachine {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-#include "statemachine/row_hash.h"
+#include "statemachine/rows/row_hash.h"
 #include "tests/unit/statemachine/driver.h"
 
 namespace gavel::statemachine {

@@ -1,4 +1,4 @@
-#include "statemachine/repeats.h"
+#include "statemachine/deduplication/repeats.h"
 
 #include <gmock/gmock.h>
 

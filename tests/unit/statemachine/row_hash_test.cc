@@ -1,11 +1,11 @@
-#include "statemachine/row_hash.h"
+#include "statemachine/rows/row_hash.h"
 
 #include <gtest/gtest.h>
 
 #include <functional>
 #include <set>
 
-#include "statemachine/rows.h"
+#include "statemachine/rows/rows.h"
 
 namespace gavel::statemachine {
 namespace {

@@ -1,4 +1,4 @@
-#include "statemachine/schemas.h"
+#include "statemachine/keys/schemas.h"
 
 #include <gmock/gmock.h>
 

@@ -1,4 +1,4 @@
-#include "statemachine/tally.h"
+#include "statemachine/containers/tally.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "statemachine/timeline.h"
+#include "statemachine/keys/timeline.h"
 
 #include <gmock/gmock.h>
 

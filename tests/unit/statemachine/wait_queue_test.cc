@@ -1,4 +1,4 @@
-#include "statemachine/wait_queue.h"
+#include "statemachine/locks/wait_queue.h"
 
 #include <gtest/gtest.h>
 

@@ -4,7 +4,7 @@
 
 #include "proto/codec.h"
 #include "statemachine/limits.h"
-#include "statemachine/sharing.h"
+#include "statemachine/locks/sharing.h"
 #include "tests/unit/api/desk.h"
 #include "tests/unit/whole_way/way.h"
 

@@ -12,7 +12,7 @@
 #include "base/hex.h"
 #include "statemachine/access/book.h"
 #include "statemachine/limits.h"
-#include "statemachine/sharing.h"
+#include "statemachine/locks/sharing.h"
 
 namespace gavel {
 

@@ -10,7 +10,7 @@
 #include "core/snapshot_source.h"
 #include "daemon/peers/frame.h"
 #include "proto/codec.h"
-#include "statemachine/row_hash.h"
+#include "statemachine/rows/row_hash.h"
 
 namespace gavel {
 namespace {

@@ -3,7 +3,7 @@
 
 #include "base/prng.h"
 #include "script.h"
-#include "statemachine/schemas.h"
+#include "statemachine/keys/schemas.h"
 #include "tests/unit/statemachine/chance.h"
 
 namespace gavel::levels {

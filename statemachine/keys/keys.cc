@@ -1,0 +1,363 @@
+#include "statemachine/keys/keys.h"
+
+#include <algorithm>
+#include <boost/container/small_vector.hpp>
+#include <iterator>
+#include <limits>
+#include <optional>
+
+#include "base/invariant.h"
+#include "statemachine/rows/row_hash.h"
+
+namespace gavel::statemachine {
+
+namespace {
+
+std::int64_t signed_footprint(const Ptr<KeyValue>& value) {
+    return value ? static_cast<std::int64_t>(value->key.size() + value->value.size()) : 0;
+}
+
+}  // namespace
+
+bool holds(const Precondition& precondition, Revision present) {
+    const auto& revisions = precondition.revisions;
+    const bool exists = present != 0;
+    const bool listed =
+        exists && std::find(revisions.begin(), revisions.end(), present) != revisions.end();
+    switch (precondition.kind) {
+        case Precondition::Kind::none:
+            return true;
+        case Precondition::Kind::absent:
+            return !exists;
+        case Precondition::Kind::present:
+            return exists;
+        case Precondition::Kind::matches:
+            return listed;
+        case Precondition::Kind::none_matches:
+            return !listed;
+    }
+    invariant(false, "a precondition has one of the known kinds");
+    return false;
+}
+
+Ptr<KeyValue> successor(const Step& step, const Ptr<KeyValue>& old, const PutOperation& put,
+                        const KeyMarks& marks) {
+    return std::make_shared<const KeyValue>(
+        KeyValue{.key = put.key,
+                 .value = put.value,
+                 .content_type = Bytes::common(put.content_type),
+                 .author = Bytes::common(step.author),
+                 .created = old ? old->created : step.revision,
+                 .modified = step.revision,
+                 .version = old ? old->version + 1 : 1,
+                 .modified_at = step.time,
+                 .session = put.session,
+                 .reason = Bytes(step.reason),
+                 .deleted_before = old ? old->deleted_before : 0,
+                 .schema = put.schema,
+                 .identity = Bytes::common(step.identity_name()),
+                 .marks = marks});
+}
+
+KeyMarks marks_after(const Ptr<KeyValue>& old, SessionId ephemeral_with) {
+    KeyMarks marks = old ? old->marks : KeyMarks{};
+    // Else two sessions that end together would both change the key.
+    if (ephemeral_with != 0) marks.holder = 0;
+    return marks;
+}
+
+Outcome Keys::put(Step& step, const PutKey& command) {
+    KeptKey* at = place_of(command.key);
+    const bool exists = at != nullptr;
+    if (command.session != 0 && !sessions_.contains(command.session)) {
+        return SessionNotFound{command.session};
+    }
+    const Revision present = exists ? at->modified() : 0;
+    if (!holds(command.precondition, present)) return PreconditionFailed{present};
+
+    KeyChange change{.before = exists ? at->copy() : nullptr};
+    change.after = successor(
+        step, change.before,
+        {command.key, command.value, command.content_type, command.session, command.schema},
+        marks_after(change.before, command.session));
+    if (const auto refused = refusal(step, {&change, 1})) return *refused;
+    this->change(step, at, change);
+    return KeyPut{.version = change.after->version, .created = !exists};
+}
+
+Outcome Keys::remove(Step& step, const DeleteKey& command) {
+    KeptKey* at = place_of(command.key);
+    const bool exists = at != nullptr;
+    const Revision present = exists ? at->modified() : 0;
+    if (!holds(command.precondition, present)) return PreconditionFailed{present};
+    if (!exists) return KeyNotFound{};
+
+    change(step, at, {at->copy(), nullptr});
+    return KeyDeleted{};
+}
+
+Outcome Keys::remove_prefix(Step& step, const DeletePrefix& command) {
+    auto doomed = list(command.key + '/', {}, limits_.deleted_at_once + 1);
+    if (auto itself = find(command.key)) doomed.insert(doomed.begin(), std::move(itself));
+    if (doomed.empty()) return KeyNotFound{};
+    if (doomed.size() > limits_.deleted_at_once) return TooMuch{TooMuch::What::keys_deleted};
+    for (const auto& value : doomed) change(step, search(value->key), {value, nullptr});
+    return PrefixDeleted{doomed.size()};
+}
+
+Outcome Keys::roll_back(Step& step, const RollBackPlan& plan, std::uint64_t judged) {
+    if (plan.refused) return *plan.refused;
+    const auto governing = [this](std::string_view key) { return schemas_.governing(key); };
+    const bool fits = judged == digest_of_restored(plan, governing);
+    std::vector<KeyChange> changes;
+    RolledBack outcome;
+    for (const auto& [present, past] : plan.changes) {
+        ++(past ? outcome.restored : outcome.deleted);
+        KeyChange& change = changes.emplace_back(KeyChange{present, nullptr});
+        if (past == nullptr) continue;
+        KeyMarks marks = marks_after(present, 0);
+        marks.flags = past->marks.flags;
+        change.after = successor(step, present,
+                                 {.key = past->key,
+                                  .value = past->value,
+                                  .content_type = std::string(past->content_type),
+                                  .schema = fits ? governing(past->key) : no_schema},
+                                 marks);
+    }
+    if (const auto refused = refusal(step, changes)) return *refused;
+    for (const KeyChange& one : changes) change(step, one);
+    return outcome;
+}
+
+std::vector<Ptr<KeyValue>> Keys::end_session(Step& step, const Session& session, std::size_t most) {
+    // Copied: what is done below takes the set apart.
+    std::vector<Ptr<KeyValue>> tied;
+    const auto of = ephemeral_.find(session.id);
+    if (of == ephemeral_.end()) return tied;
+    const bool releases = session.consul && !session.consul->deletes_keys;
+    // A new cluster ends all sessions at once, and keeps no history of that.
+    const bool is_bounded =
+        releases && limits_.ended_per_command != std::numeric_limits<std::size_t>::max();
+    for (const KeptKey* entry : of->second) {
+        if (tied.size() == most || (is_bounded && step.released_bytes >= released_bytes_max)) break;
+        tied.push_back(entry->copy());
+        if (releases && tied.back()->marks.holder != 0)
+            step.released_bytes += tied.back()->value.size();
+    }
+    for (const auto& key : tied) {
+        KeyChange gone{key, nullptr};
+        if (releases && key->marks.holder != 0) {
+            gone.after = successor(
+                step, key, {key->key, key->value, std::string(key->content_type), 0, key->schema},
+                {.flags = key->marks.flags, .lock_index = key->marks.lock_index});
+        }
+        change(step, gone);
+    }
+    return tied;
+}
+
+std::optional<Outcome> Keys::refusal(const Step& step, std::span<const KeyChange> changes) const {
+    std::int64_t keys = 0, bytes = 0;  // More than there were.
+    std::map<SessionId, std::int64_t> ephemeral;
+    boost::container::small_vector<Quotas::Growth, 1> growths;
+    for (const auto& [before, after] : changes) {
+        const Revision schema = after ? schemas_.governing(after->key) : 0;
+        if (after && after->schema != schema) return SchemaChanged{schema};
+        keys += (after ? 1 : 0) - (before ? 1 : 0);
+        bytes += signed_footprint(after) - signed_footprint(before);
+        growths.push_back({after ? after->key : before->key, (after ? 1 : 0) - (before ? 1 : 0),
+                           signed_footprint(after) - signed_footprint(before)});
+        if (before && before->tied_to() != 0) --ephemeral[before->tied_to()];
+        if (after && after->tied_to() != 0) ++ephemeral[after->tied_to()];
+    }
+    const auto passes = [](std::int64_t more, std::uint64_t present, std::uint64_t limit) {
+        return more > 0 && present + static_cast<std::uint64_t>(more) > limit;
+    };
+    if (step.spares_room && (keys > 0 || bytes > 0)) return StorageFull{};
+    using What = LimitReached::What;
+    if (passes(keys, keys_.size(), limits_.keys)) return LimitReached{What::keys};
+    // A full store still takes a value that is no larger: it must not keep anybody from repairing
+    // what is there.
+    if (passes(bytes, this->bytes(), limits_.key_bytes)) return LimitReached{What::key_bytes};
+    for (const auto& [session, more] : ephemeral) {
+        if (passes(more, count_of(session), limits_.keys_per_session)) {
+            return LimitReached{What::keys_per_session};
+        }
+    }
+    if (auto exceeded = quotas_.forbids({growths.data(), growths.size()}))
+        return *std::move(exceeded);
+    return std::nullopt;
+}
+
+void Keys::change(Step& step, const KeyChange& change) {
+    this->change(step, place_of(change.key()), change);
+}
+
+void Keys::change(Step& step, KeptKey* at, const KeyChange& change) {
+    const auto& before = change.before;
+    const auto after = versions_.note(step, before, change.after);
+    // Not kept with each key: its past has just been hashed, so the value is in the cache.
+    const std::uint64_t replaced = before ? row_hash(key_view_of(*before)) : 0;
+    if (before) leave(*at);
+    if (!after) {
+        step.events.emplace_back(KeyDeletedEvent{before->key, before->version});
+        step.rows.erase(key_row(before->key), replaced);
+        index_.erase(before->key);
+        keys_.erase(std::string_view(before->key));
+        return count(change);
+    }
+    step.events.emplace_back(KeyPutEvent{after});
+    step.rows.put(key_row(after->key), after, replaced);
+    if (!before) {
+        at = keys_.insert(KeptKey::named(after->key)).first->get();
+        if (keys_.size() <= all_indexed_max) index_.insert(at);
+    }
+    at->set(key_view_of(*after), after->value, labels_);
+    join(*at);
+    count(change);
+}
+
+// Once the table has changed.
+void Keys::count(const KeyChange& change) {
+    const auto& [before, after] = change;
+    const auto was = static_cast<std::uint64_t>(signed_footprint(before));
+    const auto is = static_cast<std::uint64_t>(signed_footprint(after));
+    if (before && after) {
+        tally_.replace(change.key(), was, is);
+    } else if (after) {
+        tally_.add(change.key(), is);
+    } else {
+        tally_.remove(change.key(), was);
+    }
+    if (before) quotas_.shrank(change.key(), {1, was});
+    if (after) quotas_.grew(change.key(), {1, is});
+}
+
+void Keys::walk(std::string_view from, const Tally::Visit& visit) const {
+    for (auto at = keys_.lower_bound(from); at != keys_.end(); ++at) {
+        if (!visit((*at)->name(), (*at)->bytes())) return;
+    }
+}
+
+void Keys::join(const KeptKey& key) {
+    if (key.tied_to() != 0) ephemeral_[key.tied_to()].insert(&key);
+}
+
+void Keys::leave(const KeptKey& key) {
+    if (key.tied_to() == 0) return;
+    const auto of = ephemeral_.find(key.tied_to());
+    of->second.erase(&key);
+    if (of->second.empty()) ephemeral_.erase(of);
+}
+
+void Keys::load(const KeyValue& key) {
+    KeptKey::Owned made = KeptKey::named(key.key);
+    made->set(key_view_of(key), key.value, labels_);
+    load(std::move(made));
+}
+
+void Keys::load(KeptKey::Owned key) {
+    const KeptKey& kept = *key;
+    const std::size_t before = keys_.size();
+    const auto at = keys_.insert(keys_.end(), std::move(key));
+    if (keys_.size() == before) return;
+    join(kept);
+    if (at == std::prev(keys_.end())) {
+        tally_.append(kept.name(), kept.bytes());
+    } else {
+        tally_.add(kept.name(), kept.bytes());
+    }
+}
+
+bool Keys::finish_load() {
+    if (keys_.size() <= all_indexed_max && index_.size() == 0) {
+        for (const KeptKey::Owned& key : keys_) index_.insert(key.get());
+    }
+    return std::ranges::all_of(ephemeral_,
+                               [this](const auto& of) { return sessions_.may_own(of.first); });
+}
+
+KeptKey* Keys::place_of(std::string_view key) const {
+    if (const auto* known = index_.find(key)) return *known;
+    if (index_.size() == keys_.size()) return nullptr;
+    KeptKey* found = search(key);
+    if (found != nullptr) index_.insert(found);
+    return found;
+}
+
+KeptKey* Keys::search(std::string_view key) const {
+    const auto at = keys_.find(key);
+    return at != keys_.end() ? at->get() : nullptr;
+}
+
+Ptr<KeyValue> Keys::find(std::string_view key) const {
+    const KeptKey* at = place_of(key);
+    return at != nullptr ? at->copy() : nullptr;
+}
+
+std::size_t Keys::count_of(SessionId session) const {
+    const auto of = ephemeral_.find(session);
+    return of == ephemeral_.end() ? 0 : of->second.size();
+}
+
+std::vector<std::string_view> Keys::names_of(SessionId session) const {
+    std::vector<std::string_view> names;
+    const auto of = ephemeral_.find(session);
+    if (of == ephemeral_.end()) return names;
+    for (const KeptKey* entry : of->second) names.push_back(entry->name());
+    return names;
+}
+
+std::vector<Ptr<KeyValue>> Keys::list(std::string_view prefix, std::string_view after,
+                                      std::size_t limit) const {
+    std::vector<Ptr<KeyValue>> found;
+    const bool from_prefix = after.empty() || after < prefix;
+    auto at = from_prefix ? keys_.lower_bound(prefix) : keys_.upper_bound(after);
+    for (; at != keys_.end() && found.size() < limit; ++at) {
+        if (!(*at)->name().starts_with(prefix)) break;
+        found.push_back((*at)->copy());
+    }
+    return found;
+}
+
+Revision Keys::last_change(std::string_view prefix) const {
+    Revision last = 0;
+    for (auto at = keys_.lower_bound(prefix);
+         at != keys_.end() && (*at)->name().starts_with(prefix); ++at)
+        last = std::max(last, (*at)->modified());
+    return last;
+}
+
+void Keys::append_rows(std::vector<Row>& rows) const {
+    for (const KeptKey::Owned& key : keys_) rows.push_back({key_row(key->name()), key->copy()});
+}
+
+void Keys::check_invariants() const {
+    Use use;
+    std::size_t ephemeral = 0;
+    std::size_t indexed = 0;
+    for (const KeptKey::Owned& key : keys_) {
+        ++use.keys;
+        use.bytes += key->bytes();
+        if (key->tied_to() != 0) ++ephemeral;
+        const auto* known = index_.find(key->name());
+        invariant(known == nullptr || *known == key.get(), "a key is found by its name");
+        if (known != nullptr) ++indexed;
+    }
+    invariant(index_.size() == indexed, "nothing else is found");
+    invariant(use == tally_.all(), "the keys and their bytes are counted");
+    tally_.check_invariants();
+    invariant(keys_.size() <= limits_.keys, "there are no more keys than allowed");
+    for (const auto& [session, entries] : ephemeral_) {
+        ephemeral -= entries.size();
+        invariant(sessions_.may_own(session), "an ephemeral key does not outlive its session");
+        invariant(entries.size() <= limits_.keys_per_session,
+                  "a session has no more keys than allowed");
+        for (const KeptKey* entry : entries) {
+            invariant(entry->tied_to() == session, "a key ends with its own session");
+        }
+    }
+    invariant(ephemeral == 0, "each ephemeral key is known by its session");
+}
+
+}  // namespace gavel::statemachine

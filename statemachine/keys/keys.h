@@ -1,0 +1,138 @@
+#pragma once
+
+#include <absl/container/btree_set.h>
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "statemachine/commands.h"
+#include "statemachine/keys/kept_key.h"
+#include "statemachine/limits.h"
+#include "statemachine/containers/name_index.h"
+#include "statemachine/keys/quotas.h"
+#include "statemachine/keys/schemas.h"
+#include "statemachine/sessions.h"
+#include "statemachine/step.h"
+#include "statemachine/containers/tally.h"
+#include "statemachine/keys/versions.h"
+
+namespace gavel::statemachine {
+
+// RFC 9110, section 13.1. `present` is the revision of the latest change; 0: nothing is there.
+bool holds(const Precondition& precondition, Revision present);
+
+// What a command makes of one key. Null: there is no such key.
+struct KeyChange {
+    Ptr<KeyValue> before{};
+    Ptr<KeyValue> after{};
+
+    std::string_view key() const { return after ? after->key : before->key; }
+    bool changes_anything() const { return before || after; }
+};
+
+// The value that a put leaves. `old` is null where there is no such key.
+Ptr<KeyValue> successor(const Step& step, const Ptr<KeyValue>& old, const PutOperation& put,
+                        const KeyMarks& marks);
+// Those that a put by Gavel's own API leaves.
+KeyMarks marks_after(const Ptr<KeyValue>& old, SessionId ephemeral_with);
+
+// The configuration: keys and their present values, in bytewise order; and which of them end with
+// which session. However a key is changed, it goes through refusal() and change().
+class Keys {
+public:
+    // Up to so many, each key is in the index from its beginning.
+    static constexpr std::size_t all_indexed_max = 200'000;
+
+    // What is taken away goes to `versions`.
+    Keys(const Limits& limits, const Sessions& sessions, Versions& versions, Quotas& quotas,
+         const Schemas& schemas)
+        : limits_(limits),
+          sessions_(sessions),
+          versions_(versions),
+          quotas_(quotas),
+          schemas_(schemas) {}
+    Keys(const Keys&) = delete;  // The tally walks this very table.
+    Keys& operator=(const Keys&) = delete;
+    ~Keys() = default;
+
+    Outcome put(Step& step, const PutKey& command);
+    Outcome remove(Step& step, const DeleteKey& command);
+    Outcome remove_prefix(Step& step, const DeletePrefix& command);
+    Outcome roll_back(Step& step, const RollBackPlan& plan, std::uint64_t judged);
+    // The session has ended: its keys go or are released, at most so many of them. Gives them as
+    // they were.
+    std::vector<Ptr<KeyValue>> end_session(Step& step, const Session& session, std::size_t most);
+
+    // Why these changes, to as many keys, cannot be made together; none: they can. What takes no
+    // more room than there was can be made even where there is too little.
+    std::optional<Outcome> refusal(const Step& step, std::span<const KeyChange> changes) const;
+    // Makes a change that was not refused.
+    void change(Step& step, const KeyChange& change);
+
+    void load(const KeyValue& key);
+    void load(KeptKey::Owned key);
+    // False: a key is of a session that is not there.
+    [[nodiscard]] bool finish_load();
+
+    // As NameIndex::guess().
+    const KeptKey* guess(std::string_view key) const {
+        const auto* known = index_.guess(key);
+        return known != nullptr ? *known : nullptr;
+    }
+    // These two make copies, which share only the texts.
+    Ptr<KeyValue> find(std::string_view key) const;
+    std::vector<Ptr<KeyValue>> list(std::string_view prefix, std::string_view after,
+                                    std::size_t limit) const;
+    Revision last_change(std::string_view prefix) const;  // 0: no key has it.
+    std::size_t size() const { return keys_.size(); }
+    std::uint64_t bytes() const { return tally_.all().bytes; }
+    Use use_of(std::string_view prefix) const { return tally_.with_prefix(prefix); }
+    std::size_t count_of(SessionId session) const;
+    std::vector<std::string_view> names_of(SessionId session) const;
+    const Limits& limits() const { return limits_; }
+    void append_rows(std::vector<Row>& rows) const;
+    void check_invariants() const;
+
+private:
+    struct NameOf {
+        std::string_view operator()(std::string_view name) const { return name; }
+        std::string_view operator()(const KeptKey* key) const { return key->name(); }
+        std::string_view operator()(const KeptKey::Owned& key) const { return key->name(); }
+    };
+    struct ByName {
+        using is_transparent = void;
+        bool operator()(const auto& one, const auto& other) const {
+            return NameOf{}(one) < NameOf{}(other);
+        }
+    };
+
+    KeptKey* place_of(std::string_view key) const;  // Null: there is no such key.
+    KeptKey* search(std::string_view key) const;    // The same, without the index.
+    // `at` is its place_of().
+    void change(Step& step, KeptKey* at, const KeyChange& change);
+    void count(const KeyChange& change);
+    void walk(std::string_view from, const Tally::Visit& visit) const;
+    void join(const KeptKey& key);
+    void leave(const KeptKey& key);
+
+    const Limits& limits_;
+    const Sessions& sessions_;
+    Versions& versions_;
+    Quotas& quotas_;
+    const Schemas& schemas_;
+    LatestLabels labels_;
+    absl::btree_set<KeptKey::Owned, ByName> keys_;
+    // In a large table a key enters at its first lookup. The others cost neither memory nor time
+    // at a start.
+    mutable NameIndex<KeptKey*, NameOf> index_;
+    // Of names and values together.
+    Tally tally_{[this](std::string_view from, const Tally::Visit& visit) { walk(from, visit); }};
+    std::map<SessionId, std::set<const KeptKey*, ByName>> ephemeral_;  // Held keys, too.
+};
+
+}  // namespace gavel::statemachine

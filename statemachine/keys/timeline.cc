@@ -1,0 +1,208 @@
+#include "statemachine/keys/timeline.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/invariant.h"
+#include "statemachine/legacy/level_1.h"
+
+namespace gavel::statemachine {
+
+namespace {
+
+// Of names, by one list. Many of them may be of keys that were not there then.
+constexpr std::size_t looked_at_max = 10'000;
+
+// Each name holds a copy of its key. Small pieces stay in the cache, and reuse the same memory.
+constexpr std::size_t planned_at_once = 128;
+
+// What an event takes in the history beside its texts: a roll back is one change of it.
+constexpr std::uint64_t restored_overhead_bytes = 128;
+
+RollBackRefused refusal(RollBackRefused::Reason reason, std::string_view key = {},
+                        Revision oldest = 0) {
+    return {.reason = reason, .key = std::string(key), .oldest = oldest};
+}
+
+std::uint64_t restored_footprint(const RollBackPlan::Change& change, const RollBack& command) {
+    const std::uint64_t words =
+        restored_overhead_bytes + command.author.size() + command.reason.size();
+    if (!change.past) return words + change.present->key.size();
+    return words + change.past->key.size() + change.past->value.size() +
+           change.past->content_type.size();
+}
+
+bool is_same(const Ptr<KeyValue>& one, const Ptr<KeyValue>& other) {
+    if (!one || !other) return one == other;
+    return one->value == other->value && one->content_type == other->content_type &&
+           one->marks.flags == other->marks.flags;
+}
+
+// A key that is held counts, too: it could come back only without its holder.
+bool is_ephemeral(const Ptr<KeyValue>& value) { return value && value->tied_to() != 0; }
+
+// Of the last change that a roll back could undo; 0: there is no such key.
+Revision lasting_revision(const Ptr<KeyValue>& value) {
+    return value && !is_ephemeral(value) ? value->modified : 0;
+}
+
+}  // namespace
+
+KeyAt Timeline::at(std::string_view key, Revision revision) const {
+    const Name found = name(key);
+    return versions_.at(found.present, found.past, revision);
+}
+
+KeysAt Timeline::list(std::string_view prefix, std::string_view after, std::size_t limit,
+                      Revision revision) const {
+    // A name of which nothing is known has been forgotten if it ever was.
+    if (revision < versions_.floor()) return {.forgotten = Forgotten{{}, versions_.floor()}};
+
+    KeysAt found{.last = std::string(after)};
+    std::size_t looked_at = 0;
+    do {
+        const auto piece = std::min(limit - found.keys.size() + 1, looked_at_max);
+        const auto next = names(prefix, found.last, piece);
+        found.more = false;
+        for (const Name& one : next) {
+            found.more = found.keys.size() == limit || looked_at == looked_at_max;
+            if (found.more) return found;
+            KeyAt at = versions_.at(one.present, one.past, revision);
+            if (!at.known) {
+                return {.forgotten = Forgotten{std::string(one.key),
+                                               versions_.known_from(one.present, one.past)}};
+            }
+            if (at.value) found.keys.push_back(std::move(at.value));
+            found.last = one.key;
+            ++looked_at;
+        }
+        found.more = next.size() == piece;
+    } while (found.more);
+    return found;
+}
+
+KeyChanges Timeline::changes(std::string_view key, Revision before, std::size_t limit) const {
+    const auto [name_of, present, past] = name(key);
+    KeyChanges found{.oldest = versions_.known_from(present, past),
+                     .remembered = present != nullptr || past != nullptr};
+    const auto add = [&](KeyRecord change) {
+        if (revision_of(change) >= before) return;
+        found.more = found.changes.size() == limit;
+        if (!found.more) found.changes.push_back(std::move(change));
+    };
+    if (present) add(present);
+    if (past == nullptr) return found;
+    for (auto piece = past->rbegin(); piece != past->rend() && !found.more; ++piece) {
+        add(piece->version->change);
+    }
+    return found;
+}
+
+RollBackPlan Timeline::plan(const RollBack& command, Revision applied, FormatLevel level) const {
+    using Reason = RollBackRefused::Reason;
+    RollBackPlan plan;
+    const auto refuse = [](RollBackRefused why) {
+        return RollBackPlan{.refused = Outcome(std::move(why))};
+    };
+    if (command.to > applied || command.if_as_at > applied) return refuse(refusal(Reason::future));
+    if (command.is_prefix && keys_.size() > limits_.rolled_back_looked_at &&
+        keys_.use_of(command.target).keys > limits_.rolled_back_looked_at) {
+        return refuse(refusal(Reason::too_many_keys));
+    }
+
+    std::optional<RollBackRefused> refused;
+    if (command.is_prefix &&
+        std::min(command.to, command.if_as_at.value_or(command.to)) < versions_.floor()) {
+        refused = refusal(Reason::compacted, {}, versions_.floor());
+    }
+    std::size_t looked_at = 0;
+    std::uint64_t bytes = 0;
+    std::string after;
+    for (bool more = true; more;) {
+        const auto piece = command.is_prefix ? names(command.target, after, planned_at_once)
+                                             : std::vector<Name>{name(command.target)};
+        // This refusal goes before those of single keys, so the walk goes on behind them.
+        looked_at += piece.size();
+        if (looked_at > limits_.rolled_back_looked_at)
+            return refuse(refusal(Reason::too_many_keys));
+        for (const Name& one : piece) {
+            if (!refused) refused = plan_for(one, command, level, plan, bytes);
+        }
+        more = piece.size() == planned_at_once;
+        if (more) after = piece.back().key;
+    }
+    if (refused) return refuse(*std::move(refused));
+    return plan;
+}
+
+std::optional<RollBackRefused> Timeline::plan_for(const Name& one, const RollBack& command,
+                                                  FormatLevel level, RollBackPlan& plan,
+                                                  std::uint64_t& bytes) const {
+    using Reason = RollBackRefused::Reason;
+    if (auto changed = command.if_as_at ? change_since(one, *command.if_as_at) : std::nullopt)
+        return changed;
+    if (is_ephemeral(one.present) && !level_1::needs_the_past_of_ephemeral_keys(level))
+        return std::nullopt;
+    const KeyAt then = versions_.at(one.present, one.past, command.to);
+    if (!then.known)
+        return refusal(Reason::compacted, one.key, versions_.known_from(one.present, one.past));
+    if (is_same(one.present, then.value)) return std::nullopt;
+    // They live and end with their sessions.
+    if (is_ephemeral(one.present) || is_ephemeral(then.value)) return std::nullopt;
+    plan.changes.push_back({one.present, then.value});
+    bytes += restored_footprint(plan.changes.back(), command);
+    if (plan.changes.size() > limits_.rolled_back_keys) return refusal(Reason::too_many_keys);
+    if (bytes > limits_.rolled_back_bytes) return refusal(Reason::too_large);
+    return std::nullopt;
+}
+
+std::optional<RollBackRefused> Timeline::change_since(const Name& one, Revision revision) const {
+    using Reason = RollBackRefused::Reason;
+    const KeyAt seen = versions_.at(one.present, one.past, revision);
+    if (!seen.known)
+        return refusal(Reason::compacted, one.key, versions_.known_from(one.present, one.past));
+    if (lasting_revision(seen.value) == lasting_revision(one.present)) return std::nullopt;
+    return refusal(Reason::changed, one.key);
+}
+
+std::vector<Timeline::Name> Timeline::names(std::string_view prefix, std::string_view after,
+                                            std::size_t limit) const {
+    auto present = keys_.list(prefix, after, limit);
+    const auto past = versions_.list_deleted(prefix, after, limit);
+    std::vector<Name> names;
+    names.reserve(std::max(present.size(), past.size()));
+    auto here = present.begin();
+    auto gone = past.begin();
+    while (names.size() < limit && (here != present.end() || gone != past.end())) {
+        const bool is_here =
+            here != present.end() && (gone == past.end() || (*here)->key <= gone->key);
+        const bool was_here =
+            gone != past.end() && (here == present.end() || gone->key <= (*here)->key);
+        const std::string_view key = is_here ? std::string_view((*here)->key) : gone->key;
+        names.push_back({.key = key,
+                         .present = is_here ? std::move(*here) : nullptr,
+                         .past = was_here ? gone->past : versions_.find(key)});
+        if (is_here) ++here;
+        if (was_here) ++gone;
+    }
+    return names;
+}
+
+Timeline::Name Timeline::name(std::string_view key) const {
+    return {.key = key, .present = keys_.find(key), .past = versions_.find(key)};
+}
+
+void Timeline::check_invariants() const {
+    versions_.visit_pasts([this](const Versions::Named& named) {
+        const Name one = name(named.key);
+        const PastVersion& last = *one.past->back().version;
+        const bool deleted = std::holds_alternative<Ptr<KeyDeletion>>(last.change);
+        invariant(one.present || deleted, "what is gone was deleted");
+        if (!one.present) return;
+        invariant(
+            deleted ? one.present->deleted_before == last.over : one.present->modified == last.over,
+            "the present follows the past");
+    });
+}
+
+}  // namespace gavel::statemachine

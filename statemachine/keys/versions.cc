@@ -1,0 +1,352 @@
+#include "statemachine/keys/versions.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "base/invariant.h"
+
+namespace gavel::statemachine {
+
+namespace {
+
+constexpr int versions_expired_per_command_max = 8;
+
+// What a piece takes beside its texts, about, in memory: the value, its name in the order of being
+// forgotten, its place in the past. A number of our own and not a sizeof, as for the history.
+constexpr std::uint64_t piece_overhead_bytes = 512;
+
+const std::string& name_of(const KeyRecord& change) {
+    if (const auto* put = std::get_if<Ptr<KeyValue>>(&change)) return (*put)->key;
+    return std::get<Ptr<KeyDeletion>>(change)->key;
+}
+
+bool is_deletion(const KeyRecord& change) {
+    return std::holds_alternative<Ptr<KeyDeletion>>(change);
+}
+
+Revision revision_of(const Versions::Piece& piece) {
+    return statemachine::revision_of(piece.version->change);
+}
+
+bool goes_before(const Versions::Turn& one, const Versions::Turn& other) {
+    if (one.over != other.over) return one.over < other.over;
+    return std::tie(one.record->key, one.revision) < std::tie(other.record->key, other.revision);
+}
+
+// It was deleted and put again at once, or not there before. `deleted` is the revision of the
+// deletion.
+Ptr<KeyValue> created_after(Revision deleted, const Ptr<KeyValue>& value) {
+    if (deleted == value->deleted_before) return value;
+    KeyValue created = *value;
+    created.deleted_before = deleted;
+    return std::make_shared<const KeyValue>(std::move(created));
+}
+
+}  // namespace
+
+Revision revision_of(const KeyRecord& change) {
+    if (const auto* put = std::get_if<Ptr<KeyValue>>(&change)) return (*put)->modified;
+    return std::get<Ptr<KeyDeletion>>(change)->revision;
+}
+
+std::uint64_t footprint(const PastVersion& version) {
+    if (const auto* put = std::get_if<Ptr<KeyValue>>(&version.change)) {
+        const KeyValue& value = **put;
+        return piece_overhead_bytes + value.key.size() + value.value.size() +
+               value.content_type.size() + value.author.size() + value.reason.size() +
+               value.identity.size();
+    }
+    const KeyDeletion& deletion = *std::get<Ptr<KeyDeletion>>(version.change);
+    return piece_overhead_bytes + deletion.key.size() + deletion.author.size() +
+           deletion.reason.size() + deletion.identity.size();
+}
+
+Ptr<KeyValue> Versions::note(Step& step, const Ptr<KeyValue>& before, const Ptr<KeyValue>& after) {
+    if (!before) {
+        const Past* past = after ? find(after->key) : nullptr;
+        if (past == nullptr) return after;
+        invariant(is_deletion(past->back().version->change), "the past of what is gone ends so");
+        return created_after(revision_of(past->back()), after);
+    }
+    invariant(before->modified < step.revision, "a command changes a key once");
+    Record& record = record_of(before->key);
+    add(step, record, before);
+    if (!after) {
+        bury(step, record, before);
+    } else if (after->created == step.revision) {
+        return created_after(step.revision, after);
+    }
+    return after;
+}
+
+Versions::Record& Versions::record_of(const std::string& key) {
+    if (const auto* found = records_.find(key)) return **found;
+    auto made = std::make_unique<Record>(Record{.key = key});
+    Record& record = *made;
+    records_.insert(std::move(made));
+    return record;
+}
+
+// Once its past has another last piece, or none.
+void Versions::note_end(Record& record) {
+    const bool is_deleted = !record.past.empty() && is_deletion(record.past.back().version->change);
+    if (std::exchange(record.ends_in_deletion, is_deleted) == is_deleted) return;
+    if (is_deleted) {
+        deleted_.emplace(record.key, &record);
+    } else {
+        deleted_.erase(record.key);
+    }
+}
+
+void Versions::bury(Step& step, Record& record, const Ptr<KeyValue>& last) {
+    add(step, record,
+        std::make_shared<const KeyDeletion>(KeyDeletion{.key = last->key,
+                                                        .revision = step.revision,
+                                                        .version = last->version,
+                                                        .at = step.time,
+                                                        .author = std::string(step.author),
+                                                        .reason = std::string(step.reason),
+                                                        .identity = step.identity_name()}));
+}
+
+void Versions::add(Step& step, Record& record, KeyRecord change) {
+    const Turn turn{step.revision, statemachine::revision_of(change), step.age_clock, &record};
+    auto version = std::make_shared<const PastVersion>(
+        PastVersion{.change = std::move(change), .over = turn.over, .over_at = turn.over_at});
+    const std::uint64_t hash = step.rows.put(version_row(record.key, turn.revision), version);
+
+    bytes_ += footprint(*version);
+    if (!turns_.empty() && goes_before(turn, turns_.back())) is_in_order_ = false;
+    record.past.push_back({std::move(version), hash, turns_.insert(turns_.end(), turn)});
+    note_end(record);
+    if (record.past.size() > limits_.versions_per_key) forget_first(step, record);
+}
+
+// A command may change its keys in any order, so its turns are sorted once it has made them all.
+void Versions::put_in_order() {
+    if (std::exchange(is_in_order_, true) || turns_.empty()) return;
+    auto first = turns_.end();
+    while (first != turns_.begin() && std::prev(first)->over == turns_.back().over) --first;
+    std::list<Turn> latest;
+    latest.splice(latest.end(), turns_, first, turns_.end());
+    latest.sort(goes_before);
+    turns_.splice(turns_.end(), latest);
+}
+
+void Versions::expire(Step& step) {
+    for (int i = 0; i < versions_expired_per_command_max && !turns_.empty(); ++i) {
+        if (turns_.begin()->over_at + limits_.version_ms > step.age_clock) return;
+        forget_next(step);
+    }
+}
+
+void Versions::make_room(Step& step) {
+    put_in_order();
+    for (std::size_t i = 0; i < versions_shed_per_command && !turns_.empty(); ++i)
+        forget_next(step);
+}
+
+std::size_t Versions::count_oldest(std::uint64_t bytes) const {
+    std::size_t count = 0;
+    std::uint64_t freed = 0;
+    for (auto turn = turns_.begin(); turn != turns_.end() && freed < bytes; ++turn, ++count) {
+        freed += footprint(*std::ranges::find(turn->record->past, turn, &Piece::turn)->version);
+    }
+    return count;
+}
+
+void Versions::trim(Step& step) {
+    put_in_order();
+    while (bytes_ > limits_.version_bytes) forget_next(step);
+}
+
+// The deletion of a key that is gone stays. Without it the floor of all keys would rise.
+std::size_t Versions::erase(Step& step, std::string_view key, bool is_present) {
+    const auto* found = records_.find(key);
+    if (found == nullptr) return 0;
+    Record& record = **found;
+    std::size_t values = 0;
+    const Revision floor = floor_;
+    for (auto left = record.past.size() - (record.ends_in_deletion && !is_present ? 1 : 0);
+         left > 0; --left) {
+        if (!is_deletion(record.past.front().version->change)) ++values;
+        forget_first(step, record);
+    }
+    floor_ = floor;  // A key that is there tells itself from when on it is known.
+    return values;
+}
+
+void Versions::forget_next(Step& step) {
+    invariant(!turns_.empty(), "a past that is empty takes no room");
+    Record& record = *turns_.front().record;
+    invariant(record.past.front().turn == turns_.begin(), "a past is forgotten from its beginning");
+    forget_first(step, record);
+    prefetch_next_turns();
+}
+
+// The oldest pieces have long left the cache, and each is five pointers deep. So each call follows
+// one more pointer of each of the next five.
+[[gnu::always_inline]] inline void Versions::prefetch_next_turns() const {
+    constexpr std::size_t depth = 6;
+    if (turns_.size() < depth) return;
+    const auto old_value = [](const Turn& turn) {
+        return std::get_if<Ptr<KeyValue>>(&turn.record->past.front().version->change);
+    };
+    auto turn = turns_.begin();
+    if (const auto* value = old_value(*turn)) {
+        prefetch((*value)->key.data(), 1);
+        (*value)->value.prefetch_head();
+    }
+    if (const auto* value = old_value(*++turn)) prefetch_shared(*value);
+    prefetch_shared((++turn)->record->past.front().version);
+    (++turn)->record->prefetch_parts();
+    prefetch((++turn)->record, sizeof(Record));
+    prefetch(&*++turn, sizeof(Turn));
+}
+
+void Versions::forget_first(Step& step, Record& record) {
+    const Piece first = std::move(record.past.front());
+    const Revision revision = first.turn->revision;
+    record.past.erase(record.past.begin());
+    // Only the pieces count against the limit, and not the room that a busy key once needed.
+    if (record.past.size() * 4 <= record.past.capacity() && !record.past.empty())
+        record.past.shrink_to_fit();
+    turns_.erase(first.turn);
+    bytes_ -= footprint(*first.version);
+    step.rows.erase(version_row(record.key, revision), first.hash);
+    if (!record.past.empty()) return;
+    if (record.ends_in_deletion) floor_ = std::max(floor_, revision);
+    note_end(record);
+    records_.erase(record.key);
+}
+
+void Versions::load(Ptr<PastVersion> version, std::uint64_t hash) {
+    Record& record = record_of(name_of(version->change));
+    bytes_ += footprint(*version);
+    const Turn turn{version->over, statemachine::revision_of(version->change), version->over_at,
+                    &record};
+    record.past.push_back({std::move(version), hash, turns_.insert(turns_.end(), turn)});
+}
+
+bool Versions::finish_load(Revision floor) {
+    floor_ = floor;
+    // To sort the list itself would wait for memory at each comparison.
+    std::vector<std::pair<Revision, std::list<Turn>::const_iterator>> order;
+    order.reserve(turns_.size());
+    std::vector<Record*> records;
+    for (auto turn = turns_.cbegin(); turn != turns_.cend(); ++turn) {
+        order.emplace_back(turn->over, turn);
+        if (turn->record->past.front().turn == turn) records.push_back(turn->record);
+    }
+    for (Record* record : records) {
+        Past& past = record->past;
+        std::ranges::sort(past, {}, [](const Piece& piece) { return piece.turn->revision; });
+        const auto goes_back = [](const Piece& one, const Piece& next) {
+            return one.turn->revision >= next.turn->revision || one.turn->over > next.turn->over;
+        };
+        if (std::ranges::adjacent_find(past, goes_back) != past.end()) return false;
+        note_end(*record);
+    }
+    std::ranges::sort(order, [](const auto& one, const auto& other) {
+        return one.first != other.first ? one.first < other.first
+                                        : goes_before(*one.second, *other.second);
+    });
+    for (const auto& [over, turn] : order) turns_.splice(turns_.end(), turns_, turn);
+    return true;
+}
+
+const Versions::Past* Versions::find(std::string_view key) const {
+    const auto* found = records_.find(key);
+    return found == nullptr ? nullptr : &(*found)->past;
+}
+
+std::vector<Versions::Named> Versions::list_deleted(std::string_view prefix, std::string_view after,
+                                                    std::size_t limit) const {
+    std::vector<Named> found;
+    const bool from_prefix = after.empty() || after < prefix;
+    auto at = from_prefix ? deleted_.lower_bound(prefix) : deleted_.upper_bound(after);
+    for (; at != deleted_.end() && found.size() < limit; ++at) {
+        if (!at->first.starts_with(prefix)) break;
+        found.push_back({at->first, &at->second->past});
+    }
+    return found;
+}
+
+Revision Versions::last_deletion(std::string_view prefix) const {
+    Revision last = 0;
+    for (auto at = deleted_.lower_bound(prefix);
+         at != deleted_.end() && at->first.starts_with(prefix); ++at)
+        last = std::max(last, at->second->past.back().turn->revision);
+    return last;
+}
+
+void Versions::visit_pasts(const std::function<void(const Named&)>& visit) const {
+    for (auto turn = turns_.begin(); turn != turns_.end(); ++turn) {
+        const Record& record = *turn->record;
+        if (record.past.front().turn == turn) visit({record.key, &record.past});
+    }
+}
+
+KeyAt Versions::at(const Ptr<KeyValue>& present, const Past* past, Revision revision) const {
+    if (present && present->modified <= revision) return {present, true};
+    if (past != nullptr) {
+        const auto later = std::ranges::upper_bound(
+            *past, revision, {}, [](const Piece& piece) { return revision_of(piece); });
+        if (later != past->begin()) {
+            const auto* put = std::get_if<Ptr<KeyValue>>(&std::prev(later)->version->change);
+            return {put != nullptr ? *put : nullptr, true};
+        }
+    }
+    return {nullptr, revision >= known_from(present, past)};
+}
+
+Revision Versions::known_from(const Ptr<KeyValue>& present, const Past* past) const {
+    if (past != nullptr && is_deletion(past->front().version->change)) {
+        return revision_of(past->front());
+    }
+    const Ptr<KeyValue>& oldest =
+        past != nullptr ? std::get<Ptr<KeyValue>>(past->front().version->change) : present;
+    if (!oldest) return floor_;
+    if (oldest->created != oldest->modified) return oldest->modified;
+    if (oldest->deleted_before != 0) return oldest->deleted_before;
+    return std::min(floor_, oldest->created);
+}
+
+void Versions::append_rows(std::vector<Row>& rows) const {
+    visit_pasts([&rows](const Named& one) {
+        for (const Piece& piece : *one.past) {
+            rows.push_back({version_row(one.key, revision_of(piece)), piece.version});
+        }
+    });
+}
+
+void Versions::check_invariants() const {
+    std::uint64_t bytes = 0;
+    std::size_t count = 0, pasts = 0, deleted = 0;
+    visit_pasts([&](const Named& one) {
+        const Past& past = *one.past;
+        invariant(find(one.key) == &past, "a past is found by its name");
+        invariant(past.size() <= limits_.versions_per_key, "a past has no more than allowed");
+        invariant(past.capacity() <= 4 * past.size(), "a past holds little room to spare");
+        for (const Piece& piece : past) {
+            bytes += footprint(*piece.version);
+            invariant(&piece.turn->record->past == &past &&
+                          piece.turn->over == piece.version->over &&
+                          piece.turn->revision == revision_of(piece),
+                      "each piece has its turn");
+        }
+        const bool is_deleted = is_deletion(past.back().version->change);
+        invariant(deleted_.contains(one.key) == is_deleted, "what was deleted is listed");
+        deleted += is_deleted ? 1 : 0;
+        count += past.size();
+        ++pasts;
+    });
+    invariant(pasts == records_.size() && deleted == deleted_.size(), "there are no other pasts");
+    invariant(std::ranges::is_sorted(turns_, goes_before), "the turns are in order");
+    invariant(count == turns_.size(), "nothing else has a turn");
+    invariant(bytes == bytes_, "the bytes of the past are counted");
+    invariant(bytes_ <= limits_.version_bytes, "the past keeps to its size");
+}
+
+}  // namespace gavel::statemachine

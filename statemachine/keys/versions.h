@@ -1,0 +1,139 @@
+#pragma once
+
+#include <boost/container/small_vector.hpp>
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/invariant.h"
+#include "base/prefetch.h"
+#include "statemachine/limits.h"
+#include "statemachine/containers/name_index.h"
+#include "statemachine/keys/past.h"
+#include "statemachine/step.h"
+
+namespace gavel::statemachine {
+
+// The room that a piece of the past takes, alike on every member.
+std::uint64_t footprint(const PastVersion& version);
+
+// What the keys were: the values that puts and deletions took away, and the deletions.
+//
+// A key's past is a sequence of these, by revision, which its present value continues. It is
+// forgotten from its beginning only, so that the oldest piece left tells from when on the key is
+// known: a value that is no creation had one before it, a deletion had one, and a creation names
+// the deletion it followed. Only where a deletion goes and nothing is left does the floor rise,
+// which stands for all the keys of which nothing is known.
+class Versions {
+public:
+    struct Record;
+    // The place of a piece in the order in which pieces are forgotten: by `over`, the key and
+    // `revision`. Along a key's past it never goes back.
+    struct Turn {
+        Revision over{};
+        Revision revision{};
+        TimeMs over_at{};
+        Record* record{};
+    };
+    struct Piece {
+        Ptr<PastVersion> version{};
+        std::uint64_t hash{};
+        std::list<Turn>::const_iterator turn{};
+    };
+    using Past = boost::container::small_vector<Piece, 1>;  // Oldest first, never empty.
+    struct Record {
+        std::string key{};
+        Past past{};
+        bool ends_in_deletion{};
+
+        [[gnu::always_inline]] void prefetch_parts() const {
+            prefetch(key.data(), 1);
+            prefetch(&past.front(), 1);
+            prefetch(&past.back(), 2 * sizeof(Piece));
+        }
+    };
+
+    explicit Versions(const Limits& limits) : limits_(limits) {
+        invariant(limits.versions_per_key > 0, "a past keeps its newest piece");
+    }
+
+    // A key is changed, once by a command; null: it was not there, or is not any more. Returns what
+    // is to take the place of `after`: of one that is created it says which deletion it follows.
+    Ptr<KeyValue> note(Step& step, const Ptr<KeyValue>& before, const Ptr<KeyValue>& after);
+
+    // Forgets what is too old, a few at a time, so that no command has much to do.
+    void expire(Step& step);
+    // Room is spared: forgets the oldest, some at a time, whatever there is.
+    void make_room(Step& step);
+    // Forgets the oldest while there is too much: no more than what commands have added. Each
+    // command ends with it.
+    void trim(Step& step);
+    // Forgets all old values of one key, and gives their number.
+    std::size_t erase(Step& step, std::string_view key, bool is_present);
+
+    void load(Ptr<PastVersion> version, std::uint64_t hash);
+    // Called once all is loaded. False: no commands can have left this.
+    [[nodiscard]] bool finish_load(Revision floor);
+
+    Revision floor() const { return floor_; }
+    std::uint64_t bytes() const { return bytes_; }
+    std::size_t size() const { return turns_.size(); }
+    // How many of the oldest versions it takes to free this many bytes.
+    std::size_t count_oldest(std::uint64_t bytes) const;
+
+    // Null: nothing is kept of that key's past.
+    const Past* find(std::string_view key) const;
+    // As NameIndex::guess().
+    const Record* guess(std::string_view key) const {
+        const auto* found = records_.guess(key);
+        return found != nullptr ? found->get() : nullptr;
+    }
+    struct Named {
+        std::string_view key{};
+        const Past* past{};
+    };
+    // The pasts that end in a deletion, so all of keys that are gone: with the prefix, strictly
+    // after `after` (when not empty), in bytewise order.
+    std::vector<Named> list_deleted(std::string_view prefix, std::string_view after,
+                                    std::size_t limit) const;
+    Revision last_deletion(std::string_view prefix) const;  // Of those; 0: there is none.
+    void visit_pasts(const std::function<void(const Named&)>& visit) const;
+    // What the key was at a revision that is not above the applied slot. `present` is null when it
+    // is not there now, `past` when nothing is kept of it.
+    KeyAt at(const Ptr<KeyValue>& present, const Past* past, Revision revision) const;
+    // From there on, what the key was is known.
+    Revision known_from(const Ptr<KeyValue>& present, const Past* past) const;
+
+    void append_rows(std::vector<Row>& rows) const;
+    void check_invariants() const;
+
+private:
+    struct NameOfRecord {
+        std::string_view operator()(const std::unique_ptr<Record>& one) const { return one->key; }
+    };
+
+    Record& record_of(const std::string& key);  // Made if there is none.
+    void note_end(Record& record);
+    void bury(Step& step, Record& record, const Ptr<KeyValue>& last);
+    void add(Step& step, Record& record, KeyRecord change);
+    void put_in_order();
+    void forget_first(Step& step, Record& record);
+    void forget_next(Step& step);
+    void prefetch_next_turns() const;
+
+    const Limits& limits_;
+    NameIndex<std::unique_ptr<Record>, NameOfRecord> records_;
+    // Only these need an order of their own: the others have that of the keys.
+    std::map<std::string_view, const Record*> deleted_;
+    std::list<Turn> turns_;
+    bool is_in_order_ = true;  // False only within a command.
+    std::uint64_t bytes_{};
+    Revision floor_{};
+};
+
+}  // namespace gavel::statemachine

@@ -1,0 +1,27 @@
+#include "statemachine/rows/ready_rows.h"
+
+#include "statemachine/rows/row_hash.h"
+#include "statemachine/rows/rows.h"
+
+namespace gavel::statemachine {
+
+void ReadyRows::add(Row row) {
+    const std::uint64_t hash = row_hash(row.key, row.value);
+    hash_ += hash;
+    others_.push_back({std::move(row), hash, keys_.size()});
+}
+
+void ReadyRows::add(const KeyView& key) {
+    hash_ += row_hash(key);
+    keys_.emplace_back(KeptKey::named(key.key))->set(key, Bytes(key.value), labels_);
+}
+
+void ReadyRows::hand_over(const std::function<void(Row)>& row) && {
+    std::move(*this).hand_over(
+        [&row](const KeptKey::Owned& key) {
+            row({key_row(key->name()), key->copy()});
+        },
+        [&row](Row other, std::uint64_t) { row(std::move(other)); });
+}
+
+}  // namespace gavel::statemachine

@@ -1,0 +1,480 @@
+#include "statemachine/rows/row_hash.h"
+
+#include <boost/mp11/algorithm.hpp>
+
+#include "base/complete.h"
+#include "statemachine/rows/digest.h"
+
+namespace gavel::statemachine {
+
+namespace {
+
+template <class Enum>
+std::uint64_t ordinal(Enum value) {
+    return static_cast<std::uint64_t>(value);
+}
+
+std::uint64_t unsigned_of(std::int64_t value) { return static_cast<std::uint64_t>(value); }
+
+// A field of a later level enters under its number in the schema, and only when it is set. So what
+// was stored before keeps its hash.
+void add_if_set(Digest& digest, std::uint64_t field, std::uint64_t value) {
+    if (value != 0) digest.number(field).number(value);
+}
+
+void add_if_set(Digest& digest, std::uint64_t field, std::string_view text) {
+    if (!text.empty()) digest.number(field).text(text);
+}
+
+// One `add` for each kind of row, outcome and event: the fields in the order of their declaration.
+struct Fields {
+    Digest& digest;
+
+    void add(std::monostate) {}
+
+    void add(const Session& session) {
+        static_assert(fields_of<Session> == 13);
+        digest.number(session.id).text(session.name).number(unsigned_of(session.ttl));
+        digest.number(unsigned_of(session.lock_delay)).text(session.metadata);
+        digest.number(unsigned_of(session.created_at)).number(session.ends_with_locks ? 1 : 0);
+        digest.number(session.ending ? 1 + ordinal(*session.ending) : 0);
+        add_if_set(digest, 12, session.owner);
+        add_if_set(digest, 13, session.dismissed);
+        add_if_set(digest, 14, session.dismissed_by);
+        add_if_set(digest, 15, session.dismissed_for);
+        if (const auto& terms = session.consul) {
+            static_assert(fields_of<ConsulTerms> == 5);
+            digest.number(16).text(terms->node).number(terms->member);
+            digest.number(terms->deletes_keys ? 1 : 0).text(terms->ttl);
+            digest.number(unsigned_of(terms->lock_delay_ns));
+        }
+    }
+
+    void add(const LockDetails& details) {
+        static_assert(fields_of<LockDetails> == 1);
+        digest.text(details.metadata);
+    }
+
+    void add(const Holder& holder) {
+        static_assert(fields_of<Holder> == 7);
+        digest.text(holder.lock).number(holder.session).number(holder.token);
+        digest.number(unsigned_of(holder.since));
+        add(holder.details);
+        digest.number(ordinal(holder.mode)).number(holder.limit);
+    }
+
+    void add(const LastRelease& release) {
+        static_assert(fields_of<LastRelease> == 9);
+        digest.number(release.session).number(release.token).number(unsigned_of(release.at));
+        digest.number(release.revision).number(ordinal(release.reason));
+        digest.text(release.author).text(release.comment);
+        add_if_set(digest, 8, release.identity);
+        add_if_set(digest, 9, release.session_name);
+    }
+
+    void add(const Lock& lock) {
+        static_assert(fields_of<Lock> == 6);
+        digest.text(lock.name);
+        add(lock.last_release);
+        digest.number(unsigned_of(lock.delay)).number(lock.delayed_at);
+        digest.number(unsigned_of(lock.delayed_since));
+        add_if_set(digest, 7, unsigned_of(lock.delay_ends));
+    }
+
+    void add(const Waiter& waiter) {
+        static_assert(fields_of<Waiter> == 14);
+        digest.text(waiter.lock).number(waiter.session).number(waiter.place);
+        digest.number(waiter.attempt).number(unsigned_of(waiter.wait));
+        digest.number(unsigned_of(waiter.since));
+        add(waiter.details);
+        digest.text(waiter.idempotency_key);
+        digest.number(ordinal(waiter.mode)).number(waiter.limit);
+        if (waiter.caller != Caller{}) {
+            static_assert(fields_of<Caller> == 3);
+            digest.number(11).number(ordinal(waiter.caller.by)).number(waiter.caller.token);
+            // Stored hashes have an empty text where the caller has no name.
+            if (waiter.caller.names.empty()) digest.text({});
+            for (const auto& name : waiter.caller.names) digest.text(name);
+        }
+        add_if_set(digest, 12, waiter.identity);
+        add_if_set(digest, 13, unsigned_of(waiter.leave_after));
+        add_if_set(digest, 14, waiter.member);
+    }
+
+    void add(const KeyValue& value) {
+        static_assert(fields_of<KeyValue> == 14);
+        add(key_view_of(value));
+    }
+    void add(const KeyView& value) {
+        static_assert(fields_of<KeyView> == 14);
+        digest.text(value.key).text(value.value).text(value.content_type);
+        digest.text(value.author).number(value.created).number(value.modified);
+        digest.number(value.version).number(unsigned_of(value.modified_at));
+        digest.number(value.session);
+        if (value.schema != 0) digest.number(value.schema);
+        digest.text(value.reason).number(value.deleted_before);
+        add_if_set(digest, 13, value.identity);
+        if (const KeyMarks& marks = value.marks; marks != KeyMarks{}) {
+            static_assert(fields_of<KeyMarks> == 3);
+            digest.number(14).number(marks.flags).number(marks.lock_index).number(marks.holder);
+        }
+    }
+
+    void add(const KeyDelay& delay) {
+        static_assert(fields_of<KeyDelay> == 3);
+        digest.text(delay.key).number(delay.begun).number(unsigned_of(delay.delay));
+    }
+
+    void add(const KeyDeletion& deletion) {
+        static_assert(fields_of<KeyDeletion> == 7);
+        digest.text(deletion.key).number(deletion.revision).number(deletion.version);
+        digest.number(unsigned_of(deletion.at)).text(deletion.author).text(deletion.reason);
+        add_if_set(digest, 7, deletion.identity);
+    }
+
+    void add(const PastVersion& version) {
+        static_assert(fields_of<PastVersion> == 3);
+        add(version.change);
+        digest.number(version.over).number(unsigned_of(version.over_at));
+    }
+
+    void add(const KeyPutEvent& event) {
+        static_assert(fields_of<KeyPutEvent> == 1);
+        add(*event.value);
+    }
+    void add(const KeyDeletedEvent& event) {
+        static_assert(fields_of<KeyDeletedEvent> == 2);
+        digest.text(event.key).number(event.version);
+    }
+    void add(const LockEvent& event) {
+        static_assert(fields_of<LockEvent> == 8);
+        digest.text(event.lock).number(ordinal(event.change));
+        digest.number(event.session).number(event.token).number(ordinal(event.mode));
+        digest.text(event.author).text(event.comment);
+        add_if_set(digest, 8, event.identity);
+    }
+
+    void add(const MemberEvent& event) {
+        static_assert(fields_of<MemberEvent> == 7);
+        digest.number(event.member).text(event.name).text(event.peer_address);
+        digest.number(ordinal(event.change)).number(ordinal(event.role));
+        digest.number(event.epoch).number(event.first_slot);
+    }
+
+    void add(const Change& change) {
+        static_assert(fields_of<Change> == 4);
+        static_assert(fields_of<Event> == 6);
+        static_assert(fields_of<Signature> == 3);
+        digest.number(change.revision).number(unsigned_of(change.at));
+        digest.number(change.events.size());
+        for (const Event& event : change.events) {
+            digest.number(event.revision).number(event.index).number(event.last ? 1 : 0);
+            add(event.body);
+        }
+        if (const auto& signature = change.signature) {
+            digest.number(4).text(signature->author).text(signature->reason);
+            digest.text(signature->identity);
+        }
+    }
+
+    void add(const RequestRecord& record) {
+        static_assert(fields_of<RequestRecord> == 3);
+        static_assert(fields_of<RequestId> == 3);
+        digest.number(record.request.member).number(record.request.boot);
+        digest.number(record.request.number).number(record.revision);
+        add(record.outcome);
+    }
+
+    void add(const IdempotencyRecord& record) {
+        static_assert(fields_of<IdempotencyRecord> == 6);
+        digest.text(record.key).number(record.fingerprint).number(record.revision);
+        digest.number(unsigned_of(record.expires_at));
+        add(record.outcome);
+        add_if_set(digest, 6, record.owner);
+    }
+
+    void add(const WriteRecord& record) {
+        static_assert(fields_of<WriteRecord> == 7);
+        static_assert(fields_of<WriteName> == 3);
+        digest.number(record.name.high).number(record.name.low).number(record.name.owner);
+        digest.number(record.sequence).number(record.fingerprint).number(record.revision);
+        digest.number(unsigned_of(record.at)).number(ordinal(record.pool));
+        add(record.outcome);
+    }
+
+    void add(const std::uint64_t& number) { digest.number(number); }
+    void add(const Quota& quota) {
+        static_assert(fields_of<Quota> == 2);
+        static_assert(fields_of<QuotaBounds> == 3);
+        digest.text(quota.prefix);
+        add(quota.bounds.bytes);
+        add(quota.bounds.keys);
+        add(quota.bounds.sessions);
+    }
+
+    void add(const Schema& schema) {
+        static_assert(fields_of<Schema> == 5);
+        digest.text(schema.prefix).text(schema.text).text(schema.author);
+        digest.number(schema.revision).number(unsigned_of(schema.set_at));
+    }
+
+    void add(const AccessSwitch& switched) {
+        static_assert(fields_of<AccessSwitch> == 2);
+        digest.number(switched.enabled).number(switched.narrowed);
+    }
+
+    void add(const Policy& policy) {
+        static_assert(fields_of<Policy> == 4);
+        static_assert(fields_of<Rule> == 3);
+        digest.text(policy.name).number(policy.rules.size());
+        for (const Rule& rule : policy.rules) {
+            digest.number(ordinal(rule.realm)).text(rule.name).number(rule.verbs);
+        }
+        digest.number(policy.is_operator ? 1 : 0).number(policy.revision);
+    }
+
+    void add(const Identity& identity) {
+        static_assert(fields_of<Identity> == 6);
+        static_assert(fields_of<Allowance> == 5);
+        digest.text(identity.name);
+        for (const auto* names : {&identity.policies, &identity.certificates}) {
+            digest.number(names->size());
+            for (const auto& name : *names) digest.text(name);
+        }
+        const Allowance& most = identity.allowance;
+        digest.number(most.sessions).number(most.idempotency_keys).number(most.waits);
+        digest.number(most.streams).number(most.rate).number(identity.id).number(identity.revision);
+    }
+
+    void add(const AccessToken& token) {
+        static_assert(fields_of<AccessToken> == 9);
+        digest.number(token.id).text(token.digest).text(token.identity).text(token.invites);
+        digest.text(token.note).number(unsigned_of(token.created_at));
+        digest.number(unsigned_of(token.expires_at)).number(unsigned_of(token.used_at));
+        digest.number(token.incarnation);
+    }
+
+    void add(const Denied& outcome) {
+        static_assert(fields_of<Denied> == 5);
+        digest.number(ordinal(outcome.why)).number(ordinal(outcome.realm)).number(outcome.verbs);
+        digest.text(outcome.name).number(outcome.is_prefix ? 1 : 0);
+    }
+    void add(const AccessChanged& outcome) {
+        static_assert(fields_of<AccessChanged> == 3);
+        digest.number(outcome.created ? 1 : 0).number(outcome.token).number(outcome.sessions_ended);
+    }
+    void add(const AccessRefused& outcome) {
+        static_assert(fields_of<AccessRefused> == 2);
+        digest.number(ordinal(outcome.reason)).text(outcome.name);
+    }
+    void add(const PastErased& outcome) {
+        static_assert(fields_of<PastErased> == 1);
+        digest.number(outcome.values);
+    }
+
+    void add(const ConsulTransacted& outcome) {
+        static_assert(fields_of<ConsulTransacted> == 1);
+        static_assert(fields_of<ConsulTransacted::Judged> == 2);
+        digest.number(outcome.operations.size());
+        for (const auto& one : outcome.operations)
+            digest.number(ordinal(one.verdict)).number(one.number);
+    }
+
+    void add(const Done&) { static_assert(fields_of<Done> == 0); }
+    void add(const SessionOpened& outcome) {
+        static_assert(fields_of<SessionOpened> == 1);
+        digest.number(outcome.session);
+    }
+    void add(const SessionEnded&) { static_assert(fields_of<SessionEnded> == 0); }
+    void add(const SessionEnding& outcome) {
+        static_assert(fields_of<SessionEnding> == 1);
+        digest.number(outcome.left);
+    }
+    void add(const SessionNotFound& outcome) {
+        static_assert(fields_of<SessionNotFound> == 1);
+        digest.number(outcome.session);
+    }
+    void add(const LockGranted& outcome) {
+        static_assert(fields_of<LockGranted> == 4);
+        digest.number(outcome.token).number(unsigned_of(outcome.since));
+        digest.number(outcome.fresh ? 1 : 0).number(outcome.session);
+    }
+    void add(const LockQueued& outcome) {
+        static_assert(fields_of<LockQueued> == 3);
+        digest.number(outcome.attempt).number(outcome.position).number(outcome.session);
+    }
+    void add(const LockHeld& outcome) {
+        static_assert(fields_of<LockHeld> == 5);
+        digest.number(outcome.holder).number(outcome.token).number(outcome.position);
+        digest.number(outcome.others).text(outcome.lock);
+    }
+    void add(const LockReleased& outcome) {
+        static_assert(fields_of<LockReleased> == 1);
+        digest.number(outcome.token);
+    }
+    void add(const LeftQueue&) { static_assert(fields_of<LeftQueue> == 0); }
+    void add(const NotHolder& outcome) {
+        static_assert(fields_of<NotHolder> == 2);
+        digest.number(outcome.holder).number(outcome.sharing);
+    }
+    void add(const KeyPut& outcome) {
+        static_assert(fields_of<KeyPut> == 2);
+        digest.number(outcome.version).number(outcome.created ? 1 : 0);
+    }
+    void add(const KeyDeleted&) { static_assert(fields_of<KeyDeleted> == 0); }
+    void add(const KeyNotFound&) { static_assert(fields_of<KeyNotFound> == 0); }
+    void add(const PreconditionFailed& outcome) {
+        static_assert(fields_of<PreconditionFailed> == 1);
+        digest.number(outcome.present);
+    }
+    void add(const LimitReached& outcome) {
+        static_assert(fields_of<LimitReached> == 1);
+        digest.number(ordinal(outcome.what));
+    }
+    void add(const IdempotencyKeyReused&) { static_assert(fields_of<IdempotencyKeyReused> == 0); }
+    void add(const IdempotencyKeyExpired& outcome) {
+        static_assert(fields_of<IdempotencyKeyExpired> == 1);
+        digest.number(unsigned_of(outcome.retained));
+    }
+    void add(const RequestTooOld&) { static_assert(fields_of<RequestTooOld> == 0); }
+    void add(const MembersChanged& outcome) {
+        static_assert(fields_of<MembersChanged> == 3);
+        digest.number(outcome.epoch).number(outcome.first_slot).number(outcome.added.size());
+        for (const MemberNumber member : outcome.added) digest.number(member);
+    }
+    void add(const EpochMismatch& outcome) {
+        static_assert(fields_of<EpochMismatch> == 1);
+        digest.number(outcome.present);
+    }
+    void add(const MembersRefused& outcome) {
+        static_assert(fields_of<MembersRefused> == 2);
+        digest.number(ordinal(outcome.reason)).number(outcome.member);
+    }
+    void add(const RolledBack& outcome) {
+        static_assert(fields_of<RolledBack> == 2);
+        digest.number(outcome.restored).number(outcome.deleted);
+    }
+    void add(const RollBackRefused& outcome) {
+        static_assert(fields_of<RollBackRefused> == 3);
+        digest.number(ordinal(outcome.reason)).text(outcome.key).number(outcome.oldest);
+    }
+
+    void add(const Transacted& outcome) {
+        static_assert(fields_of<Transacted> == 3);
+        static_assert(fields_of<Transacted::Result> == 2);
+        digest.number(outcome.succeeded ? 1 : 0).number(outcome.failed);
+        digest.number(outcome.results.size());
+        for (const auto& result : outcome.results) {
+            digest.number(ordinal(result.kind)).number(result.number);
+        }
+    }
+    void add(const StaleToken& outcome) {
+        static_assert(fields_of<StaleToken> == 1);
+        digest.number(outcome.live);
+    }
+    void add(const PrefixDeleted& outcome) {
+        static_assert(fields_of<PrefixDeleted> == 1);
+        digest.number(outcome.count);
+    }
+    void add(const TooMuch& outcome) {
+        static_assert(fields_of<TooMuch> == 1);
+        digest.number(ordinal(outcome.what));
+    }
+    void add(const QuotaExceeded& outcome) {
+        static_assert(fields_of<QuotaExceeded> == 5);
+        digest.number(ordinal(outcome.what)).text(outcome.prefix).number(outcome.limit);
+        digest.number(outcome.used).number(outcome.more);
+    }
+    void add(const StorageFull&) { static_assert(fields_of<StorageFull> == 0); }
+    void add(const RuleNotFound&) { static_assert(fields_of<RuleNotFound> == 0); }
+    void add(const SchemaChanged& outcome) {
+        static_assert(fields_of<SchemaChanged> == 1);
+        digest.number(outcome.present);
+    }
+
+    void add(const Deadlock& outcome) {
+        static_assert(fields_of<Deadlock> == 2);
+        static_assert(fields_of<Deadlock::Wait> == 2);
+        digest.number(outcome.length).number(outcome.cycle.size());
+        for (const auto& wait : outcome.cycle) digest.number(wait.session).text(wait.lock);
+    }
+    void add(const LockRefused& outcome) {
+        static_assert(fields_of<LockRefused> == 3);
+        digest.number(ordinal(outcome.reason)).text(outcome.lock).number(outcome.limit);
+    }
+
+    template <class T>
+    void add(const std::optional<T>& value) {
+        digest.number(value ? 1 : 0);
+        if (value) add(*value);
+    }
+
+    template <class T>
+    void add(const Ptr<T>& value) {
+        add(*value);
+    }
+
+    template <class... Alternatives>
+    void add(const std::variant<Alternatives...>& value) {
+        digest.number(value.index());
+        std::visit([this](const auto& alternative) { this->add(alternative); }, value);
+    }
+};
+
+}  // namespace
+
+std::uint64_t row_hash(const RowKey& key, const RowValue& value) {
+    static_assert(fields_of<RowKey> == 2);
+    Digest digest;
+    digest.number(ordinal(key.table)).text(key.key);
+    Fields{digest}.add(value);
+    return digest.value();
+}
+
+std::uint64_t row_hash(const KeyView& key) {
+    Digest digest;
+    digest.number(ordinal(Table::keys)).text(key.key);
+    digest.number(boost::mp11::mp_find<RowValue, Ptr<KeyValue>>::value);
+    Fields{digest}.add(key);
+    return digest.value();
+}
+
+std::uint64_t state_hash(const Globals& globals) {
+    static_assert(fields_of<Globals> == 19);
+    static_assert(fields_of<RemovedMember> == 5);
+    static_assert(fields_of<Epoch> == 3);
+    static_assert(fields_of<Member> == 6);
+    Digest digest;
+    digest.number(globals.applied).number(unsigned_of(globals.time));
+    digest.number(globals.leader_start).number(unsigned_of(globals.founded_at));
+    digest.number(globals.alpha).number(globals.history_floor);
+    digest.number(globals.versions_floor);
+    digest.number(globals.rows_hash).number(globals.epochs.size());
+    for (const Epoch& epoch : globals.epochs) {
+        digest.number(epoch.number).number(epoch.first_slot).number(epoch.members.size());
+        for (const Member& member : epoch.members) {
+            digest.number(member.id).text(member.name).text(member.peer_address);
+            digest.number(ordinal(member.role)).number(member.incarnation);
+            digest.number(member.wants_vote ? 1 : 0);
+        }
+    }
+    digest.number(globals.next_member).number(globals.removed.size());
+    for (const RemovedMember& removed : globals.removed) {
+        digest.number(removed.id).text(removed.name).number(removed.first_slot);
+        if (!removed.peer_address.empty()) digest.number(4).text(removed.peer_address);
+        add_if_set(digest, 5, unsigned_of(removed.left_at));
+    }
+    add_if_set(digest, 16, globals.level == first_level ? 0 : globals.level);
+    add_if_set(digest, 17, unsigned_of(globals.elapsed));
+    add_if_set(digest, 18, globals.claimable_from);
+    static_assert(fields_of<Reading> == 2);
+    add_if_set(digest, 19, globals.reading.ballot);
+    add_if_set(digest, 20, unsigned_of(globals.reading.at));
+    add_if_set(digest, 21, globals.keys_changed);
+    add_if_set(digest, 22, globals.sessions_changed);
+    add_if_set(digest, 23, globals.clients_floor);
+    add_if_set(digest, 24, unsigned_of(globals.clients_floor_at));
+    return digest.value();
+}
+
+}  // namespace gavel::statemachine
