@@ -8,7 +8,7 @@ namespace {
 using namespace statemachine;  // NOLINT(google-build-using-namespace)
 
 constexpr std::uint64_t page = 4'096;
-constexpr std::uint64_t piece = page - 16;  // persistence/record_table.h
+constexpr std::uint64_t piece = page - 16;  // persistence/lmdb/record_table.h
 constexpr std::uint64_t fixed = 256;        // Of a row beside its texts.
 
 struct Content {

@@ -5,7 +5,7 @@
 
 #include "base/result.h"
 #include "daemon/options.h"
-#include "persistence/log_store.h"
+#include "persistence/log/log_store.h"
 
 // Which member a start is: the one in its data directory, a founder, or one that joins.
 namespace gavel::daemon {

@@ -13,8 +13,8 @@
 #include <system_error>
 #include <utility>
 
-#include "persistence/journal.h"
-#include "persistence/row_file.h"
+#include "persistence/log/journal.h"
+#include "persistence/state/row_file.h"
 
 namespace gavel::persistence {
 namespace {

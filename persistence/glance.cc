@@ -4,8 +4,8 @@
 
 #include "persistence/failure.h"
 #include "persistence/folder.h"
-#include "persistence/log_tables.h"
-#include "persistence/owner.h"
+#include "persistence/log/log_tables.h"
+#include "persistence/lmdb/owner.h"
 
 namespace gavel::persistence {
 

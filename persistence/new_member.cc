@@ -5,9 +5,9 @@
 #include <algorithm>
 
 #include "persistence/folder.h"
-#include "persistence/log_store.h"
-#include "persistence/owner.h"
-#include "persistence/state_store.h"
+#include "persistence/log/log_store.h"
+#include "persistence/lmdb/owner.h"
+#include "persistence/state/state_store.h"
 
 namespace gavel::persistence {
 namespace {

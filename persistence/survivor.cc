@@ -7,12 +7,12 @@
 #include "base/hash.h"
 #include "paxos/recovery.h"
 #include "persistence/failure.h"
-#include "persistence/file_pages.h"
+#include "persistence/lmdb/file_pages.h"
 #include "persistence/folder.h"
-#include "persistence/log_tables.h"
-#include "persistence/owner.h"
-#include "persistence/state_store.h"
-#include "persistence/unsettled.h"
+#include "persistence/log/log_tables.h"
+#include "persistence/lmdb/owner.h"
+#include "persistence/state/state_store.h"
+#include "persistence/log/unsettled.h"
 
 namespace gavel::persistence {
 namespace {

@@ -8,8 +8,8 @@
 #include <optional>
 
 #include "base/result.h"
-#include "persistence/log_store.h"
-#include "persistence/marks.h"
+#include "persistence/log/log_store.h"
+#include "persistence/log/marks.h"
 #include "persistence/storage_error.h"
 #include "statemachine/state.h"
 

@@ -16,8 +16,8 @@
 #include "daemon/node/right_of_way.h"
 #include "daemon/node/room.h"
 #include "daemon/node/writer.h"
-#include "persistence/log_store.h"
-#include "persistence/state_store.h"
+#include "persistence/log/log_store.h"
+#include "persistence/state/state_store.h"
 
 namespace gavel::daemon {
 

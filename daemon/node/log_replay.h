@@ -3,7 +3,7 @@
 #include <set>
 
 #include "core/replay.h"
-#include "persistence/log_store.h"
+#include "persistence/log/log_store.h"
 
 namespace gavel::daemon {
 

@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "persistence/state_store.h"
+#include "persistence/state/state_store.h"
 #include "statemachine/machine.h"
 
 namespace gavel::daemon {

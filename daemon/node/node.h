@@ -17,8 +17,8 @@
 #include "daemon/peers/address_book.h"
 #include "daemon/peers/peer_tls.h"
 #include "paxos/options.h"
-#include "persistence/log_store.h"
-#include "persistence/state_store.h"
+#include "persistence/log/log_store.h"
+#include "persistence/state/state_store.h"
 
 namespace gavel::daemon {
 

@@ -2,7 +2,7 @@
 
 #include <map>
 
-#include "persistence/log_store.h"
+#include "persistence/log/log_store.h"
 
 namespace gavel::test {
 

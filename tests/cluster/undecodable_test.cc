@@ -8,7 +8,7 @@
 #include <set>
 #include <vector>
 
-#include "persistence/log_store.h"
+#include "persistence/log/log_store.h"
 #include "tests/support/paths.h"
 
 namespace gavel::test {

@@ -4,7 +4,7 @@
 
 #include "base/framed_file.h"
 #include "daemon/node/backup.h"
-#include "persistence/journal.h"
+#include "persistence/log/journal.h"
 #include "proto/codec.h"
 #include "statemachine/rows/row_hash.h"
 #include "tests/fuzz/samples.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "daemon/peers/frame.h"
-#include "persistence/record.h"
+#include "persistence/lmdb/record.h"
 #include "proto/codec.h"
 #include "tests/fuzz/samples.h"
 #include "tests/fuzz/target.h"

@@ -7,7 +7,7 @@
 #include <memory>
 #include <mutex>
 
-#include "persistence/log_store.h"
+#include "persistence/log/log_store.h"
 #include "tests/unit/persistence/scratch.h"
 
 namespace gavel::daemon {

@@ -1,4 +1,4 @@
-#include "persistence/journal.h"
+#include "persistence/log/journal.h"
 
 #include <gmock/gmock.h>
 

@@ -13,8 +13,8 @@
 #include <string>
 #include <thread>
 
-#include "persistence/log_store.h"
-#include "persistence/state_store.h"
+#include "persistence/log/log_store.h"
+#include "persistence/state/state_store.h"
 #include "tests/unit/persistence/scratch.h"
 
 extern char** environ;  // NOLINT(readability-redundant-declaration)

@@ -7,9 +7,9 @@
 #include <fstream>
 
 #include "persistence/failure.h"
-#include "persistence/log_store.h"
-#include "persistence/record.h"
-#include "persistence/state_store.h"
+#include "persistence/log/log_store.h"
+#include "persistence/lmdb/record.h"
+#include "persistence/state/state_store.h"
 #include "persistence/survivor.h"
 #include "tests/unit/persistence/scratch.h"
 

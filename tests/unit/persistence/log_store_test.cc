@@ -1,4 +1,4 @@
-#include "persistence/log_store.h"
+#include "persistence/log/log_store.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 
 #include "base/prng.h"
 #include "paxos/recovery.h"
-#include "persistence/record.h"
+#include "persistence/lmdb/record.h"
 #include "tests/unit/persistence/remember.h"
 #include "tests/unit/persistence/scratch.h"
 

@@ -1,4 +1,4 @@
-#include "persistence/mapped_pages.h"
+#include "persistence/lmdb/mapped_pages.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>

@@ -11,8 +11,8 @@
 #include <string>
 
 #include "base/prng.h"
-#include "persistence/merge_in_place.h"
-#include "persistence/state_files.h"
+#include "persistence/state/merge_in_place.h"
+#include "persistence/state/state_files.h"
 #include "tests/unit/persistence/state_in_files.h"
 
 namespace gavel::persistence {

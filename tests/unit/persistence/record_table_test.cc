@@ -1,4 +1,4 @@
-#include "persistence/record_table.h"
+#include "persistence/lmdb/record_table.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

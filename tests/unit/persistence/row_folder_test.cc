@@ -1,4 +1,4 @@
-#include "persistence/row_folder.h"
+#include "persistence/state/row_folder.h"
 
 #include <gtest/gtest.h>
 #include <sys/resource.h>

@@ -1,4 +1,4 @@
-#include "persistence/row_relay.h"
+#include "persistence/state/row_relay.h"
 
 #include <gtest/gtest.h>
 

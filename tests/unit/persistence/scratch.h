@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "persistence/log_store.h"
+#include "persistence/log/log_store.h"
 
 namespace gavel::persistence {
 

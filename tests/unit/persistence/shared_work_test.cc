@@ -1,4 +1,4 @@
-#include "persistence/shared_work.h"
+#include "persistence/state/shared_work.h"
 
 #include <gtest/gtest.h>
 

@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "base/prng.h"
-#include "persistence/merge_plan.h"
-#include "persistence/state_store.h"
+#include "persistence/state/merge_plan.h"
+#include "persistence/state/state_store.h"
 #include "tests/unit/persistence/state_in_files.h"
 
 namespace gavel::persistence {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "persistence/state_store.h"
+#include "persistence/state/state_store.h"
 #include "proto/codec.h"
 #include "tests/unit/persistence/scratch.h"
 

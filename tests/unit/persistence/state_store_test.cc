@@ -1,4 +1,4 @@
-#include "persistence/state_store.h"
+#include "persistence/state/state_store.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -7,9 +7,9 @@
 #include <fstream>
 #include <map>
 
-#include "persistence/log_store.h"
+#include "persistence/log/log_store.h"
 #include "persistence/new_member.h"
-#include "persistence/state_store.h"
+#include "persistence/state/state_store.h"
 #include "tests/unit/persistence/remember.h"
 #include "tests/unit/persistence/scratch.h"
 

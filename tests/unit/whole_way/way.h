@@ -6,7 +6,7 @@
 #include <string>
 #include <variant>
 
-#include "persistence/state_store.h"
+#include "persistence/state/state_store.h"
 #include "statemachine/machine.h"
 #include "tests/unit/persistence/scratch.h"
 

@@ -1,0 +1,154 @@
+#include "persistence/lmdb/file_pages.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <fstream>
+#include <set>
+#include <string>
+#include <string_view>
+#include <system_error>
+
+#include "persistence/lmdb/record.h"
+
+namespace gavel::persistence {
+namespace {
+
+namespace fs = std::filesystem;
+
+// Where a number stands in a page of LMDB, and its bytes: MDB_page, MDB_meta and MDB_node in mdb.c.
+struct Field {
+    std::size_t at{};
+    std::size_t bytes{};
+};
+constexpr Field flags{10, 2};
+constexpr Field nodes_end{12, 2};
+constexpr std::size_t page_header_bytes = 16;
+constexpr Field page_size{40, 4};
+constexpr Field root_of_free{80, 8};
+constexpr Field last_page{136, 8};
+constexpr Field transaction{144, 8};
+constexpr std::size_t meta_end = 152;
+// Of a node, from its beginning on.
+constexpr Field child{0, 6};
+constexpr Field value_size{0, 4};
+constexpr Field node_flags{4, 2};
+constexpr Field key_size{6, 2};
+constexpr std::size_t node_header_bytes = 8;
+
+constexpr std::uint64_t is_branch = 1;  // Of a page's flags.
+constexpr std::uint64_t is_long = 1;    // Of a node's: its value has pages of its own.
+constexpr std::uint64_t no_page = ~std::uint64_t{0};
+constexpr int levels_max = 32;
+
+// The file ends before, or says what cannot be.
+struct Unreadable {};
+
+std::uint64_t number(std::string_view from, Field field, std::size_t node = 0) {
+    const std::size_t at = node + field.at;
+    if (at > from.size() || from.size() - at < field.bytes) throw Unreadable{};
+    return number_at_front(from.substr(at), field.bytes);
+}
+
+class PagesOfFile {
+public:
+    explicit PagesOfFile(const fs::path& path) : file_(path, std::ios::binary) {
+        std::error_code error;
+        bytes_ = fs::file_size(path, error);
+        if (error) throw Unreadable{};
+        std::string meta = read(0, meta_end);
+        page_bytes_ = number(meta, page_size);
+        if (page_bytes_ < meta_end) throw Unreadable{};
+        const std::string other = read(page_bytes_, meta_end);
+        const std::uint64_t first = number(meta, transaction);
+        const std::uint64_t second = number(other, transaction);
+        // The first two pages take the commits in turn. In a new file both have none.
+        has_commits_in_turn_ =
+            first + 1 == second || second + 1 == first || (first == 0 && second == 0);
+        if (second > first) meta = other;
+        free_root_ = number(meta, root_of_free);
+        end_ = number(meta, last_page) + 1;
+    }
+
+    bool has_commits_in_turn() const { return has_commits_in_turn_; }
+
+    bool lacks_only_free_ones() {
+        const std::uint64_t there = bytes_ / page_bytes_;
+        if (there >= end_) return true;
+        if (free_root_ != no_page) note_free(free_root_, levels_max);
+        return free_behind_.size() == end_ - there;
+    }
+
+private:
+    std::string read(std::uint64_t at, std::uint64_t bytes) {
+        if (at > bytes_ || bytes > bytes_ - at) throw Unreadable{};
+        std::string content(bytes, '\0');
+        file_.seekg(static_cast<std::streamoff>(at));
+        if (!file_.read(content.data(), static_cast<std::streamsize>(bytes))) throw Unreadable{};
+        return content;
+    }
+    std::string read_page(std::uint64_t page, std::uint64_t from, std::uint64_t bytes) {
+        if (page >= bytes_ / page_bytes_) throw Unreadable{};
+        return read(page * page_bytes_ + from, bytes);
+    }
+
+    // Those behind the file's end that the tree of free pages names, from that page of it on.
+    void note_free(std::uint64_t page, int levels) {
+        // A damaged tree may lead back into itself.
+        if (levels == 0 || ++visited_ > bytes_ / page_bytes_) throw Unreadable{};
+        const std::string content = read_page(page, 0, page_bytes_);
+        const bool branch = (number(content, flags) & is_branch) != 0;
+        const std::size_t end = number(content, nodes_end);
+        for (std::size_t at = page_header_bytes; at < end; at += 2) {
+            const std::size_t node = number(content, {at, 2});
+            if (branch) {
+                note_free(number(content, child, node), levels - 1);
+                continue;
+            }
+            const std::size_t value = node + node_header_bytes + number(content, key_size, node);
+            const std::uint64_t bytes = number(content, value_size, node);
+            if ((number(content, node_flags, node) & is_long) != 0) {
+                note_free(read_page(number(content, {value, 8}), page_header_bytes, bytes));
+            } else {
+                note_free(std::string_view(content).substr(std::min(value, content.size()), bytes));
+            }
+        }
+    }
+    // A list of them: how many, then each.
+    void note_free(std::string_view list) {
+        const std::uint64_t count = number(list, {0, 8});
+        for (std::uint64_t i = 1; i <= count; ++i) {
+            const std::uint64_t page = number(list, {8 * i, 8});
+            if (page >= bytes_ / page_bytes_ && page < end_) free_behind_.insert(page);
+        }
+    }
+
+    std::ifstream file_;
+    std::uint64_t bytes_{};
+    std::uint64_t page_bytes_{};
+    bool has_commits_in_turn_{};
+    std::uint64_t free_root_{};
+    std::uint64_t end_{};  // One more than the last page that was ever taken.
+    std::uint64_t visited_{};
+    std::set<std::uint64_t> free_behind_{};
+};
+
+}  // namespace
+
+std::optional<StorageError> fault_of_file(const fs::path& file) {
+    const StorageError cut_off{
+        "the file is shorter than its pages: it was truncated or only partly copied"};
+    try {
+        PagesOfFile pages(file);
+        if (!pages.has_commits_in_turn()) {
+            return StorageError{
+                "a transaction number in the file is corrupt; remove this member and rejoin it "
+                "with an empty data directory"};
+        }
+        return pages.lacks_only_free_ones() ? std::nullopt : std::optional(cut_off);
+    } catch (const Unreadable&) {
+        return cut_off;
+    }
+}
+
+}  // namespace gavel::persistence

@@ -1,0 +1,56 @@
+#include "persistence/log/log_keys.h"
+
+#include <cstdint>
+#include <string>
+
+namespace gavel::persistence {
+namespace {
+
+using lmdb::Cursor;
+using lmdb::IntegerKey;
+using lmdb::Transaction;
+
+// A leader fills every slot up to the last one that a member names, even as damaged.
+constexpr std::uint64_t leap_max = 65'536;
+
+// Its sum is right for a key that differs in one byte, and that is free between its neighbours.
+bool is_of_another_key(const Transaction& transaction, const RecordTable& log,
+                       const Cursor::Item& item, std::uint64_t before, std::uint64_t after) {
+    std::string key(item.key);
+    std::string room;
+    for (char& byte : key) {
+        const char stored = byte;
+        for (int flipped = 1; flipped <= UINT8_MAX; ++flipped) {
+            byte = static_cast<char>(stored ^ flipped);
+            const std::uint64_t slot = IntegerKey::number_of(key);
+            const bool is_free = before < slot && slot < after;
+            if (is_free && log.open(transaction, {key, item.value}, room)) return true;
+        }
+        byte = stored;
+    }
+    return false;
+}
+
+}  // namespace
+
+bool has_sound_keys(const Transaction& transaction, const RecordTable& log, paxos::Slot cut) {
+    Cursor cursor(transaction, log.handle());
+    std::uint64_t before = cut.number;
+    std::string room;
+    for (auto item = cursor.first(); item;) {
+        const auto next = cursor.next();
+        const std::uint64_t slot = IntegerKey::number_of(item->key);
+        const std::uint64_t after = next ? IntegerKey::number_of(next->key) : UINT64_MAX;
+        // Between its two neighbours an entry has no other place, so most need not be read.
+        const bool is_pinned = slot == before + 1 && after == slot + 1;
+        if (!is_pinned && !log.open(transaction, *item, room)) {
+            if (slot <= before || (!next && slot - before > leap_max)) return false;
+            if (is_of_another_key(transaction, log, *item, before, after)) return false;
+        }
+        before = slot;
+        item = next;
+    }
+    return true;
+}
+
+}  // namespace gavel::persistence

@@ -1,0 +1,92 @@
+#include "persistence/state/merge_plan.h"
+
+#include <algorithm>
+#include <limits>
+#include <numeric>
+
+namespace gavel::persistence {
+namespace {
+
+constexpr std::uint64_t not_worth_a_merge = 1U << 20U;
+
+}  // namespace
+
+// A merge writes the state once more. Half of the room beyond that is for the commits meanwhile.
+std::uint64_t MergePlan::stale_bytes_max() const {
+    const std::uint64_t spare = room_bytes - std::min(room_bytes, 2 * live_bytes);
+    return std::max(std::clamp(spare / 2, live_bytes / 8, live_bytes), not_worth_a_merge);
+}
+
+std::uint64_t MergePlan::stale_bytes() const {
+    const auto all = std::accumulate(file_bytes.begin(), file_bytes.end(), std::uint64_t{0});
+    return file_bytes.size() > 1 ? all - std::min(all, live_bytes) : 0;
+}
+
+// Unlike a merge, such a commit has no steps. So it must not be much larger than the changed rows.
+// The room is for a snapshot that begins meanwhile, which then holds all the old files.
+bool MergePlan::prefers_all_rows(std::uint64_t rows, std::uint64_t commit_bytes) const {
+    if (has_snapshots || rows > rows_collected_max) return false;
+    if (room_bytes < 4 * (live_bytes + stale_bytes())) return false;
+    return commit_bytes >= live_bytes / 2 && stale_bytes() + commit_bytes > stale_bytes_max();
+}
+
+bool MergePlan::is_worth_a_merge() const {
+    return stale_bytes() > std::max(not_worth_a_merge, live_bytes / 64);
+}
+
+// The commit takes its bytes twice: as a file, and in the merge that follows.
+bool MergePlan::must_merge_before(std::uint64_t commit_bytes, std::uint64_t free_bytes) const {
+    return is_worth_a_merge() &&
+           free_bytes < bytes_to_merge_all() + live_bytes / 16 + 2 * commit_bytes;
+}
+
+// A step writes the largest row at least, and a note with the index of the part.
+bool MergePlan::must_merge_in_place_before(std::uint64_t bytes, std::uint64_t free_bytes) const {
+    constexpr std::uint64_t step_bytes = 8U << 20U;
+    return is_worth_a_merge() && free_bytes < bytes + step_bytes + live_bytes / 32;
+}
+
+std::uint64_t MergePlan::bytes_beside_snapshots() const {
+    const std::uint64_t may_be_held = (room_bytes - std::min(room_bytes, live_bytes)) / 2;
+    const bool waits =
+        has_snapshots && stale_bytes() <= may_be_held && live_bytes + stale_bytes() > may_be_held;
+    return waits ? std::max(may_be_held / 2, not_worth_a_merge)
+                 : std::numeric_limits<std::uint64_t>::max();
+}
+
+std::size_t MergePlan::newest_fitting(std::uint64_t free_bytes) const {
+    std::size_t merged = 0;
+    std::uint64_t newer = 0;
+    for (std::size_t count = 1; count < file_bytes.size(); ++count) {
+        const std::uint64_t bytes = file_bytes[file_bytes.size() - count];
+        if (newer + bytes > free_bytes / 4 * 3) break;
+        if (newer >= std::max(bytes / 4, not_worth_a_merge)) merged = count;
+        newer += bytes;
+    }
+    return merged;
+}
+
+// A file is written again only with as much that is newer, so each row is written a few times.
+std::size_t MergePlan::newest_merged(std::uint64_t free_bytes) const {
+    if (file_bytes.size() <= files_max) return 0;
+    std::size_t merged = 0;
+    std::uint64_t newer = 0;
+    for (std::size_t count = 1; count <= file_bytes.size(); ++count) {
+        const std::uint64_t bytes = file_bytes[file_bytes.size() - count];
+        if (newer + bytes > free_bytes) break;
+        if (count == 2 || (count > 2 && bytes <= newer)) merged = count;
+        newer += bytes;
+    }
+    return merged;
+}
+
+std::uint64_t MergePlan::bytes_due(std::uint64_t merged_bytes, std::uint64_t commits,
+                                   std::uint64_t committed_bytes) const {
+    const double share =
+        std::max(static_cast<double>(commits) / commits_beside_max,
+                 2 * static_cast<double>(committed_bytes) / static_cast<double>(stale_bytes_max()));
+    if (share >= 1) return std::numeric_limits<std::uint64_t>::max();
+    return static_cast<std::uint64_t>(share * static_cast<double>(merged_bytes));
+}
+
+}  // namespace gavel::persistence
