@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "api/gateway.h"
+#include "core/gateway.h"
 
 namespace gavel::api {
 

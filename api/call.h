@@ -9,7 +9,7 @@
 
 #include "api/access/pass.h"
 #include "api/budget.h"
-#include "api/gateway.h"
+#include "core/gateway.h"
 #include "api/http.h"
 #include "api/options.h"
 #include "api/places.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "api/gateway.h"
+#include "core/gateway.h"
 #include "api/http.h"
 
 namespace gavel::api {

@@ -5,7 +5,7 @@
 
 #include "base/complete.h"
 #include "base/invariant.h"
-#include "core/roster.h"
+#include "core/membership/roster.h"
 
 namespace gavel::core {
 namespace {

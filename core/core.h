@@ -13,19 +13,19 @@
 #include <variant>
 #include <vector>
 
-#include "api/gateway.h"
-#include "api/member_plan.h"
+#include "core/gateway.h"
+#include "core/membership/member_plan.h"
 #include "base/result.h"
-#include "core/absences.h"
-#include "core/clock_book.h"
-#include "core/dirty_rows.h"
-#include "core/hash_book.h"
-#include "core/lease_book.h"
-#include "core/lock_line.h"
-#include "core/replay.h"
-#include "core/rise.h"
-#include "core/sluice.h"
-#include "core/snapshot_sink.h"
+#include "core/requests/absences.h"
+#include "core/leader/clock_book.h"
+#include "core/state/dirty_rows.h"
+#include "core/state/hash_book.h"
+#include "core/leader/lease_book.h"
+#include "core/requests/lock_line.h"
+#include "core/state/replay.h"
+#include "core/membership/rise.h"
+#include "core/requests/sluice.h"
+#include "core/snapshot/snapshot_sink.h"
 #include "paxos/options.h"
 #include "paxos/replica.h"
 #include "proto/peer_message.h"
@@ -149,7 +149,7 @@ public:
         LeaseBook::Pace pace{};  // At each tick: what is due for many at once is spread out.
         Sluice::Limits sluice{};
         LockLine::Limits lock_line{};
-        // Of what one turn executes (core/weight.h), while no more than so much is left for the
+        // Of what one turn executes (core/requests/weight.h), while no more than so much is left for the
         // next.
         std::uint64_t turn_weight = 1 << 20;
         std::size_t unexecuted = 1'024;

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "api/member_plan.h"
+#include "core/membership/member_plan.h"
 #include "core/core.h"
-#include "core/weight.h"
+#include "core/requests/weight.h"
 #include "proto/codec.h"
 
 namespace gavel::core {

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "core/core.h"
-#include "core/roster.h"
-#include "core/weight.h"
+#include "core/membership/roster.h"
+#include "core/requests/weight.h"
 #include "proto/codec.h"
 #include "statemachine/deduplication/repeats.h"
 #include "statemachine/rows/rows.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/core.h"
-#include "core/roster.h"
+#include "core/membership/roster.h"
 
 namespace gavel::core {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/core.h"
-#include "core/roster.h"
+#include "core/membership/roster.h"
 
 namespace gavel::core {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "core/alarms.h"
 #include "core/core.h"
-#include "core/roster.h"
+#include "core/membership/roster.h"
 #include "proto/levels.h"
 
 namespace gavel::core {

@@ -16,7 +16,7 @@
 #include <utility>
 
 #include "base/hex.h"
-#include "core/roster.h"
+#include "core/membership/roster.h"
 #include "daemon/bootstrap.h"
 #include "daemon/complaint.h"
 #include "daemon/http_call.h"

@@ -100,7 +100,7 @@ struct MemberReport {
 };
 
 // An initial member proposes the slot at which a new cluster starts, or announces the decision
-// (core/founding.h).
+// (core/membership/founding.h).
 struct BootstrapBase {
     bool is_decided{};
     statemachine::Revision base{};

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "api/gateway.h"
+#include "core/gateway.h"
 
 namespace gavel::api::consul {
 

@@ -2,7 +2,7 @@
 #include <string>
 
 #include "api/json/json.h"
-#include "api/member_plan.h"
+#include "core/membership/member_plan.h"
 #include "api/names.h"
 #include "api/numbers.h"
 #include "api/resources/resources.h"

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "api/member_plan.h"
+#include "core/membership/member_plan.h"
 #include "api/resources/resources.h"
 #include "base/complete.h"
 #include "base/hex.h"

@@ -3,7 +3,7 @@
 #include <chrono>
 
 #include "api/resources/resources.h"
-#include "api/rise_plan.h"
+#include "core/membership/rise_plan.h"
 
 namespace gavel::api {
 namespace {

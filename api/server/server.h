@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "api/gateway.h"
+#include "core/gateway.h"
 #include "api/options.h"
 #include "base/address.h"
 #include "base/result.h"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "api/budget.h"
-#include "api/gateway.h"
+#include "core/gateway.h"
 #include "api/http.h"
 #include "api/watch/watch_filter.h"
 #include "statemachine/state.h"

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "api/gateway.h"
+#include "core/gateway.h"
 
 namespace gavel::api {
 

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "api/budget.h"
-#include "api/gateway.h"
+#include "core/gateway.h"
 #include "api/http.h"
 #include "api/places.h"
 #include "api/watch/history_index.h"

@@ -10,7 +10,7 @@
 #include "base/address.h"
 #include "base/framed_file.h"
 #include "base/result.h"
-#include "core/snapshot_source.h"
+#include "core/snapshot/snapshot_source.h"
 #include "statemachine/machine.h"
 
 // A backup: the state as of one slot, as GET /v1/backup streams it and `gaveld recover` reads it

@@ -4,7 +4,7 @@
 #include <memory>
 #include <optional>
 
-#include "core/snapshot_source.h"
+#include "core/snapshot/snapshot_source.h"
 
 namespace gavel::daemon {
 

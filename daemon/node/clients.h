@@ -11,7 +11,7 @@
 #include <variant>
 #include <vector>
 
-#include "api/gateway.h"
+#include "core/gateway.h"
 #include "core/core.h"
 
 namespace gavel::daemon {

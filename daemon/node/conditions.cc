@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "alarms/queries.h"
-#include "api/member_plan.h"
+#include "core/membership/member_plan.h"
 #include "base/utf8.h"
 #include "base/words.h"
 

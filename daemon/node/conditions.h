@@ -7,7 +7,7 @@
 #include <tuple>
 #include <vector>
 
-#include "api/gateway.h"
+#include "core/gateway.h"
 #include "proto/peer_message.h"
 
 namespace gavel::daemon {

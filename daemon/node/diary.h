@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/gateway.h"
+#include "core/gateway.h"
 #include "daemon/log.h"
 
 namespace gavel::daemon {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/core.h"
-#include "core/snapshot_source.h"
+#include "core/snapshot/snapshot_source.h"
 #include "daemon/node/job_line.h"
 #include "daemon/node/leisure.h"
 #include "daemon/node/right_of_way.h"

@@ -2,7 +2,7 @@
 
 #include <set>
 
-#include "core/replay.h"
+#include "core/state/replay.h"
 #include "persistence/log/log_store.h"
 
 namespace gavel::daemon {

@@ -10,7 +10,7 @@
 #include "api/access_alarms.h"
 #include "api/numbers.h"
 #include "base/hash.h"
-#include "core/roster.h"
+#include "core/membership/roster.h"
 #include "daemon/log.h"
 #include "daemon/node/clock.h"
 #include "daemon/node/node_impl.h"

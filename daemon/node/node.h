@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "api/gateway.h"
+#include "core/gateway.h"
 #include "base/address.h"
 #include "base/result.h"
 #include "core/core.h"
@@ -45,7 +45,7 @@ public:
         core::Core::Limits limits{};
         statemachine::Limits state_limits{};
         std::set<paxos::Slot> skipped_slots{};  // As Core::Config::skipped.
-        bool begins_by_clock = true;            // As a founder; false: at slot 1 (core/founding.h).
+        bool begins_by_clock = true;            // As a founder; false: at slot 1 (core/membership/founding.h).
         // Until the state has access control, nobody but an operator at the socket is served.
         bool requires_access{};
         bool joins_with_access{};                                // Likewise, until it has a state.

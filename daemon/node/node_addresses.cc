@@ -1,5 +1,5 @@
 // Node: where the other members are.
-#include "core/roster.h"
+#include "core/membership/roster.h"
 #include "daemon/log.h"
 #include "daemon/node/node_impl.h"
 

@@ -18,10 +18,10 @@
 #include <utility>
 #include <vector>
 
-#include "core/acquaintances.h"
+#include "core/membership/acquaintances.h"
 #include "core/core.h"
-#include "core/founding.h"
-#include "core/snapshot_source.h"
+#include "core/membership/founding.h"
+#include "core/snapshot/snapshot_source.h"
 #include "daemon/node/backup.h"
 #include "daemon/node/clients.h"
 #include "daemon/node/conditions.h"

@@ -7,7 +7,7 @@
 #include <tuple>
 
 #include "base/thread_name.h"
-#include "core/roster.h"
+#include "core/membership/roster.h"
 #include "daemon/bootstrap.h"
 #include "daemon/log.h"
 #include "daemon/node/clock.h"

@@ -2,8 +2,8 @@
 
 #include <variant>
 
-#include "core/admission.h"
-#include "core/roster.h"
+#include "core/membership/admission.h"
+#include "core/membership/roster.h"
 #include "daemon/bootstrap.h"
 #include "daemon/log.h"
 #include "daemon/node/node_impl.h"

@@ -3,7 +3,7 @@
 #include <functional>
 #include <vector>
 
-#include "core/row_pile.h"
+#include "core/state/row_pile.h"
 
 namespace gavel::daemon {
 

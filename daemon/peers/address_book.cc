@@ -4,7 +4,7 @@
 #include <sstream>
 #include <utility>
 
-#include "core/roster.h"
+#include "core/membership/roster.h"
 #include "statemachine/limits.h"
 
 namespace gavel::daemon {

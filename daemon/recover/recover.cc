@@ -11,8 +11,8 @@
 #include <utility>
 
 #include "base/hex.h"
-#include "core/founding.h"
-#include "core/roster.h"
+#include "core/membership/founding.h"
+#include "core/membership/roster.h"
 #include "daemon/bootstrap.h"
 #include "daemon/complaint.h"
 #include "daemon/node/clock.h"

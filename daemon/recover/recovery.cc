@@ -5,7 +5,7 @@
 #include <map>
 #include <utility>
 
-#include "core/roster.h"
+#include "core/membership/roster.h"
 #include "daemon/bootstrap.h"
 #include "daemon/recover/testimony.h"
 #include "paxos/quorum.h"

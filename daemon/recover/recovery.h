@@ -9,7 +9,7 @@
 
 #include "base/address.h"
 #include "base/result.h"
-#include "core/carry_over.h"
+#include "core/membership/carry_over.h"
 #include "daemon/undecodable.h"
 #include "persistence/survivor.h"
 #include "statemachine/machine.h"

@@ -6,8 +6,8 @@
 
 #include "api/durations.h"
 #include "base/hash.h"
-#include "core/acquaintances.h"
-#include "core/roster.h"
+#include "core/membership/acquaintances.h"
+#include "core/membership/roster.h"
 
 namespace gavel::daemon {
 namespace {

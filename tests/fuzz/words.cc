@@ -14,7 +14,7 @@
 #include "cli/arguments/duration.h"
 #include "cli/client/endpoint.h"
 #include "cli/output/rfc3339.h"
-#include "core/roster.h"
+#include "core/membership/roster.h"
 #include "daemon/bootstrap.h"
 #include "daemon/undecodable.h"
 #include "tests/fuzz/target.h"

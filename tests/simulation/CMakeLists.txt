@@ -9,7 +9,7 @@ gavel_room(simulation gavel-core)
 # Of api/ and daemon/ it needs these, and is built without waiting for the rest.
 target_sources(gavel-simulation PRIVATE ${COMMIT_CC}
   ${CMAKE_SOURCE_DIR}/api/watch/watch_filter.cc ${CMAKE_SOURCE_DIR}/api/watch/watch_snapshot.cc
-  ${CMAKE_SOURCE_DIR}/api/rise_plan.cc ${CMAKE_SOURCE_DIR}/daemon/peers/address_book.cc)
+  ${CMAKE_SOURCE_DIR}/core/membership/rise_plan.cc ${CMAKE_SOURCE_DIR}/daemon/peers/address_book.cc)
 add_dependencies(gavel-simulation commit)
 
 add_executable(gavel-sim main.cc)

@@ -10,7 +10,7 @@
 
 #include "base/prng.h"
 #include "core/core.h"
-#include "core/snapshot_source.h"
+#include "core/snapshot/snapshot_source.h"
 #include "paxos/records.h"
 #include "proto/acquaintance.h"
 #include "proto/run.h"

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/invariant.h"
-#include "core/admission.h"
+#include "core/membership/admission.h"
 #include "proto/codec.h"
 #include "proto/levels.h"
 #include "tests/simulation/failure.h"

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/prng.h"
-#include "core/acquaintances.h"
+#include "core/membership/acquaintances.h"
 #include "core/core.h"
 #include "tests/simulation/disk.h"
 #include "tests/simulation/network.h"

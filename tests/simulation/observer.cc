@@ -4,7 +4,7 @@
 #include <array>
 
 #include "base/hash.h"
-#include "core/roster.h"
+#include "core/membership/roster.h"
 #include "proto/codec.h"
 #include "tests/simulation/failure.h"
 #include "tests/simulation/whereabouts.h"

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "core/carry_over.h"
+#include "core/membership/carry_over.h"
 #include "core/core.h"
 #include "proto/peer_message.h"
 #include "statemachine/machine.h"

@@ -95,7 +95,7 @@ struct Settings {
     std::uint64_t flaky_members{};   // A minority, whose disks may lose an entry while down.
     Time first_lost_after{};         // The first of these loses its directory; 0: it does not.
     Time spoil_every{};              // An entry of a member that runs.
-    // What a MiB costs, until all is healed; of execution a MiB of weight (core/weight.h).
+    // What a MiB costs, until all is healed; of execution a MiB of weight (core/requests/weight.h).
     Time send_mib{};
     Time write_mib{};
     Time execute_mib{};

@@ -104,7 +104,7 @@ class Prove(unittest.TestCase):
         self.commit('cli/app.cc')
         self.assertEqual((self.prove(10).returncode, self.asked()), (0, []))
 
-        self.commit('core/rise.cc')
+        self.commit('core/membership/rise.cc')
 
         self.assertEqual((self.prove(10).returncode, self.asked()), (2, []))
         self.assertEqual((self.prove(10, '--anew').returncode, self.asked()), (0, ['1 10']))

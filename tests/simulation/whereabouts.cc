@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/roster.h"
+#include "core/membership/roster.h"
 #include "tests/simulation/failure.h"
 
 namespace gavel::simulation {

@@ -4,8 +4,8 @@
 #include <array>
 #include <utility>
 
-#include "core/carry_over.h"
-#include "core/roster.h"
+#include "core/membership/carry_over.h"
+#include "core/membership/roster.h"
 #include "tests/simulation/failure.h"
 
 namespace gavel::simulation {

@@ -5,7 +5,7 @@
 #include <memory>
 #include <variant>
 
-#include "core/roster.h"
+#include "core/membership/roster.h"
 #include "statemachine/access/book.h"
 #include "tests/simulation/failure.h"
 #include "tests/simulation/world.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "api/rise_plan.h"
+#include "core/membership/rise_plan.h"
 #include "tests/simulation/world.h"
 
 namespace gavel::simulation {

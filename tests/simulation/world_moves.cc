@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "core/roster.h"
+#include "core/membership/roster.h"
 #include "tests/simulation/world.h"
 
 namespace gavel::simulation {

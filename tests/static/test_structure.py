@@ -8,7 +8,7 @@ BREACHES = [
     ('cli/app.cc', '#include <api/http.h>', 'may not include api/http.h'),
     ('api/new/new.h', '', 'does not show its folder'),
     ('paxos/tally.cc', '#include <thread>', 'is not pure'),
-    ('core/roster.h', '#include "api/server/worker.h"', 'is not pure'),
+    ('core/membership/roster.h', '#include "api/server/worker.h"', 'is not pure'),
     ('cli/lock/lease.h', '// See design.md.', 'cites design.md'),
     ('README.md', 'See `daemon/core.h`.', 'cites daemon/core.h'),
     ('cli/lock/lease.h', '// So (docs/paxos.md,\n// "Exactly twice").', 'no section'),

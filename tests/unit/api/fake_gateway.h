@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/gateway.h"
+#include "core/gateway.h"
 #include "statemachine/machine.h"
 
 namespace gavel::api::testing {

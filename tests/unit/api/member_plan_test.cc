@@ -1,4 +1,4 @@
-#include "api/member_plan.h"
+#include "core/membership/member_plan.h"
 
 #include <gmock/gmock.h>
 

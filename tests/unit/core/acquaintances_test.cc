@@ -1,4 +1,4 @@
-#include "core/acquaintances.h"
+#include "core/membership/acquaintances.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

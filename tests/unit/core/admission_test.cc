@@ -1,4 +1,4 @@
-#include "core/admission.h"
+#include "core/membership/admission.h"
 
 #include <gmock/gmock.h>
 

@@ -1,4 +1,4 @@
-#include "core/carry_over.h"
+#include "core/membership/carry_over.h"
 
 #include <gmock/gmock.h>
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/core.h"
-#include "core/snapshot_source.h"
+#include "core/snapshot/snapshot_source.h"
 #include "proto/codec.h"
 #include "tests/support/alarms.h"
 

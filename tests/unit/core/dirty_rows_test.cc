@@ -1,4 +1,4 @@
-#include "core/dirty_rows.h"
+#include "core/state/dirty_rows.h"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/prng.h"
-#include "core/row_room.h"
+#include "core/state/row_room.h"
 #include "statemachine/limits.h"
 
 namespace gavel::core {

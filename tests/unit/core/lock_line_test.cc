@@ -1,4 +1,4 @@
-#include "core/lock_line.h"
+#include "core/requests/lock_line.h"
 
 #include <gmock/gmock.h>
 

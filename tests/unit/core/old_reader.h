@@ -4,7 +4,7 @@
 #include <optional>
 #include <vector>
 
-#include "core/snapshot_source.h"
+#include "core/snapshot/snapshot_source.h"
 #include "proto/codec.h"
 #include "statemachine/machine.h"
 

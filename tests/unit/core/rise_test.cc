@@ -1,4 +1,4 @@
-#include "core/rise.h"
+#include "core/membership/rise.h"
 
 #include <gmock/gmock.h>
 

@@ -1,4 +1,4 @@
-#include "core/roster.h"
+#include "core/membership/roster.h"
 
 #include <gmock/gmock.h>
 

@@ -1,10 +1,10 @@
-#include "core/sluice.h"
+#include "core/requests/sluice.h"
 
 #include <gmock/gmock.h>
 
 #include <memory>
 
-#include "core/weight.h"
+#include "core/requests/weight.h"
 #include "tests/unit/core/core_cluster.h"
 
 namespace gavel::core {

@@ -4,8 +4,8 @@
 #include <set>
 #include <tuple>
 
-#include "core/snapshot_sink.h"
-#include "core/snapshot_source.h"
+#include "core/snapshot/snapshot_sink.h"
+#include "core/snapshot/snapshot_source.h"
 #include "proto/codec.h"
 #include "tests/unit/core/old_reader.h"
 

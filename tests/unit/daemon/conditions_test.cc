@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "api/member_plan.h"
+#include "core/membership/member_plan.h"
 #include "base/utf8.h"
 #include "proto/codec.h"
 #include "tests/support/alarms.h"

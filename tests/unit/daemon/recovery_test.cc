@@ -11,7 +11,7 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
-#include "core/founding.h"
+#include "core/membership/founding.h"
 #include "daemon/bootstrap.h"
 #include "daemon/node/clock.h"
 #include "daemon/recover/reachability.h"

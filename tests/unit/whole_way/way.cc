@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/snapshot_sink.h"
-#include "core/snapshot_source.h"
+#include "core/snapshot/snapshot_sink.h"
+#include "core/snapshot/snapshot_source.h"
 #include "daemon/peers/frame.h"
 #include "proto/codec.h"
 #include "statemachine/rows/row_hash.h"

@@ -1,4 +1,4 @@
-#include "core/clock_book.h"
+#include "core/leader/clock_book.h"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "api/rise_plan.h"
+#include "core/membership/rise_plan.h"
 
 #include <optional>
 

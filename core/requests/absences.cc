@@ -1,4 +1,4 @@
-#include "core/absences.h"
+#include "core/requests/absences.h"
 
 #include <algorithm>
 #include <cstdint>

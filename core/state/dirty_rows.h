@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/row_pile.h"
+#include "core/state/row_pile.h"
 #include "statemachine/state.h"
 
 namespace gavel::core {

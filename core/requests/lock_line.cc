@@ -1,8 +1,8 @@
-#include "core/lock_line.h"
+#include "core/requests/lock_line.h"
 
 #include <algorithm>
 
-#include "core/weight.h"
+#include "core/requests/weight.h"
 
 namespace gavel::core {
 namespace {

@@ -1,4 +1,4 @@
-#include "core/founding.h"
+#include "core/membership/founding.h"
 
 #include <algorithm>
 #include <vector>

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "api/gateway.h"
+#include "core/gateway.h"
 
 namespace gavel::api {
 

@@ -1,12 +1,12 @@
-#include "core/replay.h"
+#include "core/state/replay.h"
 
 #include <algorithm>
 #include <array>
 #include <iterator>
 #include <utility>
 
-#include "core/hash_book.h"
-#include "core/weight.h"
+#include "core/state/hash_book.h"
+#include "core/requests/weight.h"
 #include "proto/codec.h"
 
 namespace gavel::core {

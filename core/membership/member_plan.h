@@ -9,7 +9,7 @@
 #include <variant>
 #include <vector>
 
-#include "api/gateway.h"
+#include "core/gateway.h"
 #include "statemachine/commands.h"
 #include "statemachine/limits.h"
 #include "statemachine/outcomes.h"

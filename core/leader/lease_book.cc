@@ -1,4 +1,4 @@
-#include "core/lease_book.h"
+#include "core/leader/lease_book.h"
 
 #include <algorithm>
 #include <utility>

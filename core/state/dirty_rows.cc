@@ -1,4 +1,4 @@
-#include "core/dirty_rows.h"
+#include "core/state/dirty_rows.h"
 
 #include <algorithm>
 #include <functional>
@@ -8,7 +8,7 @@
 
 #include "base/hash.h"
 #include "base/prefetch.h"
-#include "core/row_room.h"
+#include "core/state/row_room.h"
 
 namespace gavel::core {
 

@@ -1,4 +1,4 @@
-#include "core/row_room.h"
+#include "core/state/row_room.h"
 
 #include <variant>
 

@@ -1,4 +1,4 @@
-#include "core/roster.h"
+#include "core/membership/roster.h"
 
 #include <algorithm>
 #include <charconv>

@@ -1,4 +1,4 @@
-#include "core/snapshot_source.h"
+#include "core/snapshot/snapshot_source.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "core/sluice.h"
+#include "core/requests/sluice.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "core/weight.h"
+#include "core/requests/weight.h"
 
 #include <algorithm>
 #include <string>

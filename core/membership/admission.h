@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "core/acquaintances.h"
+#include "core/membership/acquaintances.h"
 #include "proto/peer_message.h"
 #include "statemachine/state.h"
 

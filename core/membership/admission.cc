@@ -1,8 +1,8 @@
-#include "core/admission.h"
+#include "core/membership/admission.h"
 
 #include <algorithm>
 
-#include "core/roster.h"
+#include "core/membership/roster.h"
 #include "proto/levels.h"
 
 namespace gavel::core {

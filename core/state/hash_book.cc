@@ -1,4 +1,4 @@
-#include "core/hash_book.h"
+#include "core/state/hash_book.h"
 
 #include <algorithm>
 

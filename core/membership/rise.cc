@@ -1,8 +1,8 @@
-#include "core/rise.h"
+#include "core/membership/rise.h"
 
 #include <algorithm>
 
-#include "core/roster.h"
+#include "core/membership/roster.h"
 
 namespace gavel::core {
 

@@ -1,4 +1,4 @@
-#include "core/snapshot_sink.h"
+#include "core/snapshot/snapshot_sink.h"
 
 #include <algorithm>
 #include <utility>
