@@ -21,7 +21,7 @@
 #include "daemon/complaint.h"
 #include "daemon/http_call.h"
 #include "daemon/stop_request.h"
-#include "daemon/wires/wires.h"
+#include "daemon/tls/wires.h"
 #include "persistence/folder.h"
 #include "statemachine/levels.h"
 

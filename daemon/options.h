@@ -15,7 +15,7 @@
 #include "daemon/access/access_settings.h"
 #include "daemon/log.h"
 #include "daemon/undecodable.h"
-#include "daemon/wires/tls_settings.h"
+#include "daemon/tls/tls_settings.h"
 #include "paxos/messages.h"
 #include "paxos/options.h"
 

@@ -34,7 +34,7 @@
 #include "daemon/systemd_credentials.h"
 #include "daemon/unused.h"
 #include "daemon/version.h"
-#include "daemon/wires/wires.h"
+#include "daemon/tls/wires.h"
 #include "persistence/failure.h"
 #include "tls/token.h"
 

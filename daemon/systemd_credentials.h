@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/wires/tls_settings.h"
+#include "daemon/tls/tls_settings.h"
 
 namespace gavel::daemon {
 

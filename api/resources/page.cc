@@ -1,4 +1,4 @@
-// The page at /. Its files are in api/page/, and it asks the API for all that it shows.
+// The page at /. Its files are in api/ui/, and it asks the API for all that it shows.
 
 #include <algorithm>
 

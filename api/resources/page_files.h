@@ -11,7 +11,7 @@ struct PageFile {
     std::string_view text{};
 };
 
-// Made by api/embed_page.py from the files in api/page/.
+// Made by api/embed_page.py from the files in api/ui/.
 std::span<const PageFile> page_files();
 
 }  // namespace gavel::api

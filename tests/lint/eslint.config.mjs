@@ -3,6 +3,6 @@ import globals from 'globals';
 
 export default [
     js.configs.recommended,
-    {ignores: ['api/page/**'], languageOptions: {globals: globals.node}},
-    {files: ['api/page/*.js'], languageOptions: {globals: globals.browser}},
+    {ignores: ['api/ui/**'], languageOptions: {globals: globals.node}},
+    {files: ['api/ui/*.js'], languageOptions: {globals: globals.browser}},
 ];

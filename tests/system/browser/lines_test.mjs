@@ -1,9 +1,9 @@
-// api/page/lines.js, with every short text of the characters that matter.
+// api/ui/lines.js, with every short text of the characters that matter.
 
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import {asTyped, compare, toType} from '../../../api/page/lines.js';
+import {asTyped, compare, toType} from '../../../api/ui/lines.js';
 
 /** @param {string} letters @param {number} most @returns {string[]} */
 const texts = (letters, most) => most === 0 ? [''] : ['', ...texts(letters, most - 1).flatMap((rest) => [...letters].map((each) => each + rest))];

@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "daemon/options.h"
-#include "daemon/wires/endings.h"
-#include "daemon/wires/recent_callers.h"
+#include "daemon/tls/endings.h"
+#include "daemon/tls/recent_callers.h"
 
 namespace gavel::daemon {
 namespace {

@@ -11,9 +11,9 @@
 #include "api/tls_options.h"
 #include "base/result.h"
 #include "daemon/peers/peer_tls.h"
-#include "daemon/wires/objections.h"
-#include "daemon/wires/recent_callers.h"
-#include "daemon/wires/tls_settings.h"
+#include "daemon/tls/objections.h"
+#include "daemon/tls/recent_callers.h"
+#include "daemon/tls/tls_settings.h"
 #include "tls/keyring.h"
 
 namespace gavel::daemon {

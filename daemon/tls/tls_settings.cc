@@ -1,4 +1,4 @@
-#include "daemon/wires/tls_settings.h"
+#include "daemon/tls/tls_settings.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "daemon/wires/objections.h"
+#include "daemon/tls/objections.h"
 
 #include <openssl/x509_vfy.h>
 

@@ -1,4 +1,4 @@
-#include "daemon/wires/endings.h"
+#include "daemon/tls/endings.h"
 
 #include <algorithm>
 #include <optional>

@@ -1,4 +1,4 @@
-#include "daemon/wires/wires.h"
+#include "daemon/tls/wires.h"
 
 #include <sys/prctl.h>
 
@@ -9,8 +9,8 @@
 
 #include "daemon/alarm_log.h"
 #include "daemon/log.h"
-#include "daemon/wires/endings.h"
-#include "daemon/wires/objections.h"
+#include "daemon/tls/endings.h"
+#include "daemon/tls/objections.h"
 
 namespace gavel::daemon {
 namespace {
