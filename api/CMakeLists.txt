@@ -1,4 +1,4 @@
-gavel_room(api gavel-base gavel-doctor gavel-statemachine gavel-net gavel-tls)
+gavel_room(api gavel-base gavel-doctor gavel-core gavel-net gavel-tls)
 gavel_room_private(api nlohmann_json::nlohmann_json)
 
 # docs/openapi.yaml is the contract; the daemon serves it as YAML and as JSON.

@@ -5,9 +5,9 @@
 
 namespace gavel::api {
 
-std::string plain_member_elsewhere(const Status& status, bool peers_need_tls) {
+std::string plain_member_elsewhere(const core::Status& status, bool peers_need_tls) {
     if (peers_need_tls) return {};
-    for (const MemberView& view : status.members) {
+    for (const core::MemberView& view : status.members) {
         const auto address = parse_address(view.member.peer_address);
         if (!address || !is_loopback(*address)) return view.member.name;
     }
@@ -15,7 +15,7 @@ std::string plain_member_elsewhere(const Status& status, bool peers_need_tls) {
 }
 
 std::vector<Alarm> access_alarms(const statemachine::Ptr<statemachine::AccessBook>& book,
-                                 const Status& status, bool peers_need_tls) {
+                                 const core::Status& status, bool peers_need_tls) {
     std::vector<Alarm> alarms;
     if (!book->is_on() || book == statemachine::closed_book()) return alarms;
     if (!book->is_narrowed()) alarms.push_back(make_alarm(AlarmCode::anonymous_unrestricted));

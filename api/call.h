@@ -9,11 +9,11 @@
 
 #include "api/access/pass.h"
 #include "api/budget.h"
-#include "core/gateway.h"
 #include "api/http.h"
 #include "api/options.h"
 #include "api/places.h"
 #include "api/query.h"
+#include "core/gateway.h"
 
 namespace gavel::api {
 
@@ -45,14 +45,14 @@ public:
     // Likewise: long work, through about so many bytes. It comes in no order with other tasks.
     virtual void in_turn(std::size_t bytes, Task task) = 0;
     // Likewise: as Gateway::read(), together with the reads of all requests that have arrived.
-    virtual void read_with_others(ReadOptions options, Query query) = 0;
+    virtual void read_with_others(core::ReadOptions options, core::Query query) = 0;
     // The same for Gateway::submit().
-    virtual void submit_with_others(Gateway::Submit&& submit) = 0;
+    virtual void submit_with_others(core::Gateway::Submit&& submit) = 0;
 };
 
 // What a resource may use, the same for all calls of one HTTP thread.
 struct Services {
-    Gateway& gateway;
+    core::Gateway& gateway;
     Mailbox& mailbox;
     WatchHub& hub;
     Metrics& metrics;

@@ -101,7 +101,7 @@ void handle(const CallPtr& call, const Route& route) {
     if (only_replaces(*call) && !(only_checks && *only_checks)) return route.handle(call);
     // At level 1 their commands know no condition, and a check has no command.
     query(
-        call, ReadOptions{.timeout = call->services.options.request_timeout},
+        call, core::ReadOptions{.timeout = call->services.options.request_timeout},
         [&route, prefix = call->name](const Machine& state) {
             return has_rule(state, route, prefix);
         },
@@ -110,13 +110,15 @@ void handle(const CallPtr& call, const Route& route) {
             // What the first try set may have been removed since: the resource knows its answer.
             answer_if_repeated(
                 back,
-                [&route](const CallPtr& again, const Executed& executed) {
+                [&route](const CallPtr& again, const core::Executed& executed) {
                     if (executed.repeated) return route.handle(again);
                     respond(again, to_problem(executed.outcome));
                 },
                 [](const CallPtr& again) { respond(again, nothing_to_replace()); });
         },
-        [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, false)); });
+        [](const CallPtr& back, core::Failure failure) {
+            respond(back, to_problem(failure, false));
+        });
 }
 
 }  // namespace gavel::api

@@ -47,7 +47,7 @@ private:
     std::string text_;
 };
 
-void write_alarm_counts(Samples& samples, const Status& status) {
+void write_alarm_counts(Samples& samples, const core::Status& status) {
     std::map<std::pair<AlarmCode, AlarmSeverity>, std::size_t> counts;
     for (const Alarm& alarm : status.alarms) ++counts[{alarm.code, alarm.severity}];
     samples.head("gavel_alarm", "gauge",
@@ -61,7 +61,7 @@ void write_alarm_counts(Samples& samples, const Status& status) {
     }
 }
 
-void write_member(Samples& samples, const Status& status) {
+void write_member(Samples& samples, const core::Status& status) {
     samples.one("gavel_applied_slot", "gauge",
                 "Last slot of the replicated log that this member has applied to its state.",
                 status.applied);
@@ -402,7 +402,7 @@ std::vector<Metrics::Counted> Metrics::answers() const {
 }
 
 void get_metrics(const CallPtr& call) {
-    with_status(call, [](const Call& back, const Status& status) {
+    with_status(call, [](const Call& back, const core::Status& status) {
         Samples samples;
         samples.head(
             "gavel_build_info", "gauge",

@@ -462,28 +462,28 @@ Response to_response(const Problem& problem, std::string_view request_id) {
     return response;
 }
 
-Problem to_problem(const Failure& failure, bool has_idempotency_key) {
+Problem to_problem(const core::Failure& failure, bool has_idempotency_key) {
     switch (failure.kind) {
             // Released clients match on "; nothing was done", here and in every other detail.
-        case Failure::Kind::no_leader:
+        case core::Failure::Kind::no_leader:
             return {Code::no_leader, "this member knows of no leader; nothing was done"};
-        case Failure::Kind::unreadable:
+        case core::Failure::Kind::unreadable:
             return {Code::malformed_body,
                     "the request exceeds the maximum size of a command; nothing was done"};
-        case Failure::Kind::needs_level:
+        case core::Failure::Kind::needs_level:
             return {Code::needs_level,
                     "this request requires a newer format level: upgrade all members, then run "
                     "'gavel upgrade'; nothing was done"};
-        case Failure::Kind::overloaded:
+        case core::Failure::Kind::overloaded:
             return {Code::overloaded,
                     "the member's request queue is full, or it cannot write to its disk; nothing "
                     "was done"};
-        case Failure::Kind::shutting_down:
+        case core::Failure::Kind::shutting_down:
             return {Code::shutting_down, "the member is shutting down; nothing was done"};
-        case Failure::Kind::timed_out:
+        case core::Failure::Kind::timed_out:
             return {Code::timed_out,
                     "the request could not be confirmed before the timeout; nothing was changed"};
-        case Failure::Kind::outcome_unknown:
+        case core::Failure::Kind::outcome_unknown:
             break;
     }
     Problem problem{Code::outcome_unknown,

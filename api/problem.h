@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include "core/gateway.h"
 #include "api/http.h"
+#include "core/gateway.h"
 
 namespace gavel::api {
 
@@ -119,7 +119,7 @@ inline std::string_view slug(ProblemCode code) {
 // `request_id` must be fit for JSON text.
 Response to_response(const Problem& problem, std::string_view request_id);
 
-Problem to_problem(const Failure& failure, bool has_idempotency_key);
+Problem to_problem(const core::Failure& failure, bool has_idempotency_key);
 // Of an outcome that is not what the request hoped for. Never called with a success.
 Problem to_problem(const statemachine::Outcome& outcome);
 

@@ -13,19 +13,19 @@
 #include <variant>
 #include <vector>
 
-#include "core/gateway.h"
-#include "core/membership/member_plan.h"
 #include "base/result.h"
-#include "core/requests/absences.h"
+#include "core/gateway.h"
 #include "core/leader/clock_book.h"
-#include "core/state/dirty_rows.h"
-#include "core/state/hash_book.h"
 #include "core/leader/lease_book.h"
-#include "core/requests/lock_line.h"
-#include "core/state/replay.h"
+#include "core/membership/member_plan.h"
 #include "core/membership/rise.h"
+#include "core/requests/absences.h"
+#include "core/requests/lock_line.h"
 #include "core/requests/sluice.h"
 #include "core/snapshot/snapshot_sink.h"
+#include "core/state/dirty_rows.h"
+#include "core/state/hash_book.h"
+#include "core/state/replay.h"
 #include "paxos/options.h"
 #include "paxos/replica.h"
 #include "proto/peer_message.h"
@@ -62,23 +62,23 @@ struct Turn {
 
     struct Submitted {
         std::uint64_t ticket{};
-        api::SubmitResult result{};
+        SubmitResult result{};
     };
     struct ReadReady {  // To be served from the state as it is now.
         std::uint64_t ticket{};
-        std::optional<api::Failure> failure{};
+        std::optional<Failure> failure{};
     };
     struct KeptAlive {
         std::uint64_t ticket{};
-        api::KeepAliveResult result{};
+        KeepAliveResult result{};
     };
     struct Leases {
         std::uint64_t ticket{};
-        api::Leases leases{};
+        core::Leases leases{};
     };
     struct HandedOver {
         std::uint64_t ticket{};
-        api::HandOverResult result{};
+        HandOverResult result{};
     };
     using Answer = std::variant<Submitted, ReadReady, KeptAlive, Leases, HandedOver>;
 
@@ -145,12 +145,12 @@ public:
         // Slots that a member without any state executes, one by one, rather than to fetch the
         // state of another: which is much faster, the state being smaller than what led to it.
         std::uint64_t replayed = 10'000;
-        std::uint64_t successor_lag = api::caught_up_lag_max;  // Slots; further behind, only force.
+        std::uint64_t successor_lag = caught_up_lag_max;  // Slots; further behind, only force.
         LeaseBook::Pace pace{};  // At each tick: what is due for many at once is spread out.
         Sluice::Limits sluice{};
         LockLine::Limits lock_line{};
-        // Of what one turn executes (core/requests/weight.h), while no more than so much is left for the
-        // next.
+        // Of what one turn executes (core/requests/weight.h), while no more than so much is left
+        // for the next.
         std::uint64_t turn_weight = 1 << 20;
         std::size_t unexecuted = 1'024;
         std::size_t unexecuted_bytes = 16 << 20;
@@ -192,15 +192,15 @@ public:
     void met(paxos::MemberId peer, std::uint64_t incarnation);
 
     // `ticket` names the request in the answer; the caller never uses one twice.
-    void submit(std::uint64_t ticket, api::Submission&& submission);
-    void read(std::uint64_t ticket, const api::ReadOptions& options);
+    void submit(std::uint64_t ticket, Submission&& submission);
+    void read(std::uint64_t ticket, const ReadOptions& options);
     void keep_alive(std::uint64_t ticket, statemachine::SessionId session, std::uint64_t timeout_ms,
                     statemachine::Caller caller = {});
     void leases(std::uint64_t ticket, std::vector<statemachine::SessionId> sessions,
                 std::uint64_t timeout_ms);
 
     // Gets whoever leads to let that voter lead.
-    void hand_over(std::uint64_t ticket, api::HandOverWish wish, std::uint64_t timeout_ms);
+    void hand_over(std::uint64_t ticket, HandOverWish wish, std::uint64_t timeout_ms);
 
     // Hands leadership to the best informed voter that is in touch, whenever this member leads, and
     // refuses new commands from now on.
@@ -298,7 +298,7 @@ public:
     }
     // It leads, or hears who does.
     bool serves() const { return leader_started_ || hears_leader(); }
-    api::Status status() const;
+    Status status() const;
     void check_invariants() const;
 
 private:
@@ -372,8 +372,8 @@ private:
     };
     struct OwnHandOver {
         std::uint64_t ticket{};
-        api::HandOverWish wish{};  // To 0: any but `from`.
-        paxos::MemberId from{};    // Who led when it was first asked; 0: not asked yet.
+        HandOverWish wish{};     // To 0: any but `from`.
+        paxos::MemberId from{};  // Who led when it was first asked; 0: not asked yet.
         paxos::Tick deadline{};
         paxos::Tick last_sent{};
     };
@@ -418,7 +418,7 @@ private:
     void tell(const Wait& wait, statemachine::SessionId session, statemachine::Outcome outcome,
               bool repeated = false);
     void end_leases(const statemachine::Entry& entry, const statemachine::Applied& applied);
-    void answer(std::uint64_t ticket, api::SubmitResult&& result);
+    void answer(std::uint64_t ticket, SubmitResult&& result);
     void on_role(const paxos::RoleReport& role);
     void on_read_confirmed(const paxos::ReadConfirmed& confirmed);
     void on_question_confirmed(std::uint64_t read);
@@ -438,7 +438,7 @@ private:
     void on(paxos::MemberId from, proto::SnapshotChunk chunk);
 
     void send(paxos::MemberId to, proto::PeerMessage message);
-    void send_off(std::uint64_t ticket, api::Submission&& submission);
+    void send_off(std::uint64_t ticket, Submission&& submission);
     void let_heavy_ones_go();
     void on_done(std::uint64_t ticket);
     void dispatch(Pending& pending);
@@ -506,7 +506,7 @@ private:
     std::vector<Alarm> alarms() const;
     std::vector<Alarm> alarms_of_bounds() const;
     std::string why_not_ready() const;  // Empty: it is ready.
-    api::MemberView view_of(const statemachine::Member& member) const;
+    MemberView view_of(const statemachine::Member& member) const;
     std::vector<Alarm> alarms_of_silence() const;
     std::uint64_t next_read_id() { return ++last_read_; }
 

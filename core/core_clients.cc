@@ -2,15 +2,15 @@
 
 #include <algorithm>
 
-#include "core/membership/member_plan.h"
 #include "core/core.h"
+#include "core/membership/member_plan.h"
 #include "core/requests/weight.h"
 #include "proto/codec.h"
 
 namespace gavel::core {
 namespace {
 
-using api::Failure;
+using Failure;
 using paxos::Tick;
 
 constexpr std::uint64_t resend_after_ms = 1'000;
@@ -18,25 +18,25 @@ constexpr std::uint64_t keep_alive_again_ms = 200;
 // A member that is just being started is back by then, and most clients still listen.
 constexpr std::uint64_t held_without_majority_ms = 2'000;
 
-static_assert(api::Gateway::leases_max <= proto::leases_max);
+static_assert(Gateway::leases_max <= proto::leases_max);
 
 std::uint64_t ms(std::chrono::milliseconds duration) {
     return static_cast<std::uint64_t>(std::max<std::int64_t>(duration.count(), 0));
 }
 
-api::KeepAliveResult result_of(const proto::KeepAliveAnswer& answer) {
+KeepAliveResult result_of(const proto::KeepAliveAnswer& answer) {
     using statemachine::Denied;
     using Verdict = proto::KeepAliveAnswer::Verdict;
     if (answer.verdict == Verdict::unproved) return Denied{Denied::Why::unproved};
     if (answer.verdict == Verdict::no_sessions) return Denied{Denied::Why::no_sessions};
     if (answer.verdict == Verdict::not_owner) return Denied{Denied::Why::not_owner};
-    return api::KeptAlive{answer.verdict == Verdict::kept,
-                          std::chrono::milliseconds(answer.expires_in), answer.leader_start};
+    return core::KeptAlive{answer.verdict == Verdict::kept,
+                           std::chrono::milliseconds(answer.expires_in), answer.leader_start};
 }
 
 }  // namespace
 
-void Core::submit(std::uint64_t ticket, api::Submission&& submission) {
+void Core::submit(std::uint64_t ticket, Submission&& submission) {
     const auto acquire = acquire_of(submission.command);
     if (acquire && acquire->wait > 0) absences_.on_arrived(ticket, now_);
     auto lines = lock_line_.lines_for(submission.command, machine_);
@@ -66,7 +66,7 @@ void Core::on_done(std::uint64_t ticket) {
     sluice_.on_done(ticket, now_);
 }
 
-void Core::send_off(std::uint64_t ticket, api::Submission&& submission) {
+void Core::send_off(std::uint64_t ticket, Submission&& submission) {
     const auto refuse = [&](Failure::Kind kind) { answer(ticket, Failure{kind}); };
     if (shutting_down_ || has_left()) return refuse(Failure::Kind::shutting_down);
     const bool is_filler = ticket == 0;
@@ -246,7 +246,7 @@ void Core::end_waits_of_the_absent() {
 
 // ---- Reads --------------------------------------------------------------------------------------
 
-void Core::read(std::uint64_t ticket, const api::ReadOptions& options) {
+void Core::read(std::uint64_t ticket, const ReadOptions& options) {
     if (reads_.size() + ready_at_.size() >= config_.limits.reads) {
         turn_.answers.emplace_back(Turn::ReadReady{ticket, Failure{Failure::Kind::overloaded}});
         return;
@@ -381,7 +381,7 @@ void Core::leases(std::uint64_t ticket, std::vector<statemachine::SessionId> ses
 void Core::on(paxos::MemberId, const proto::LeasesAnswer& answer) {
     const auto own = leases_asks_.find(answer.number);
     if (own == leases_asks_.end()) return;
-    api::Leases leases;
+    core::Leases leases;
     for (const auto& lease : answer.leases) {
         leases.emplace(lease.session, std::chrono::milliseconds(lease.expires_in));
     }

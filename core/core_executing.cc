@@ -240,9 +240,8 @@ void Core::answer_own(const statemachine::Entry& entry, const statemachine::Appl
     const auto* queued = std::get_if<statemachine::LockQueued>(&applied.outcome);
     if (!acquire || queued == nullptr) {
         const auto told = statemachine::told(machine_, entry.command, applied);
-        answer(pending.ticket,
-               api::Executed{applied.revision, applied.repeated, told.outcome, told.as_of,
-                             applied.got, told.over, applied.certified});
+        answer(pending.ticket, Executed{applied.revision, applied.repeated, told.outcome,
+                                        told.as_of, applied.got, told.over, applied.certified});
         return;
     }
     // Not final: the client waits on, and for a repeat the wait may be over already.
@@ -258,13 +257,13 @@ void Core::answer_own(const statemachine::Entry& entry, const statemachine::Appl
             if (opened) granted->session = session;
             // Of several locks it may have let go of another one.
             if (auto over = statemachine::over_since(machine_, entry.command, end)) {
-                return answer(pending.ticket, api::Executed{applied.revision,
-                                                            applied.repeated,
-                                                            *std::move(over),
-                                                            machine_.applied(),
-                                                            {},
-                                                            true,
-                                                            applied.certified});
+                return answer(pending.ticket, Executed{applied.revision,
+                                                       applied.repeated,
+                                                       *std::move(over),
+                                                       machine_.applied(),
+                                                       {},
+                                                       true,
+                                                       applied.certified});
             }
         }
         // The wait went on as another request's: this one's key will not get the lock any more.
@@ -371,7 +370,7 @@ void Core::tell(const Wait& wait, statemachine::SessionId session, statemachine:
     }
     answer(
         wait.ticket,
-        api::Executed{
+        Executed{
             revision, repeated, std::move(outcome), machine_.applied(), {}, false, wait.certified});
 }
 
@@ -398,10 +397,10 @@ void Core::end_leases(const statemachine::Entry& entry, const statemachine::Appl
     }
 }
 
-void Core::answer(std::uint64_t ticket, api::SubmitResult&& result) {
+void Core::answer(std::uint64_t ticket, SubmitResult&& result) {
     // A command that the level does not allow cannot be the retry of one that was executed.
-    const auto* failure = std::get_if<api::Failure>(&result);
-    if (failure != nullptr && failure->kind != api::Failure::Kind::needs_level)
+    const auto* failure = std::get_if<Failure>(&result);
+    if (failure != nullptr && failure->kind != Failure::Kind::needs_level)
         absences_.on_dropped(ticket, now_);
     on_done(ticket);
     if (ticket == 0) return;

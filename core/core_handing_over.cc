@@ -8,13 +8,13 @@
 namespace gavel::core {
 namespace {
 
-using api::Failure;
+using Failure;
 
 constexpr std::uint64_t hand_over_again_ms = 500;
 
 }  // namespace
 
-void Core::hand_over(std::uint64_t ticket, api::HandOverWish wish, std::uint64_t timeout_ms) {
+void Core::hand_over(std::uint64_t ticket, HandOverWish wish, std::uint64_t timeout_ms) {
     if (hand_overs_.size() >= config_.limits.hand_overs) {
         turn_.answers.emplace_back(Turn::HandedOver{ticket, Failure{Failure::Kind::overloaded}});
         return;
@@ -59,7 +59,7 @@ void Core::answer_hand_overs() {
             own.wish.to != 0 ? leader.number == own.wish.to : own.from && leader != own.from;
         if (!done) return false;
         turn_.answers.emplace_back(
-            Turn::HandedOver{own.ticket, api::Led{leader.number, replica_.ballot().number()}});
+            Turn::HandedOver{own.ticket, Led{leader.number, replica_.ballot().number()}});
         return true;
     });
 }

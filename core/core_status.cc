@@ -216,13 +216,13 @@ std::string Core::why_not_ready() const {
     return lacks_majority() ? "no leader is known: quorum lost" : "no leader is known";
 }
 
-api::MemberView Core::view_of(const statemachine::Member& member) const {
+MemberView Core::view_of(const statemachine::Member& member) const {
     const MemberId id{member.id};
     const Revision applied = machine_.applied();
-    api::MemberView view{.member = member,
-                         .needs_snapshot = needs_snapshot(id),
-                         .newest_level = rise_.newest_of(id),
-                         .marked = rise_.marked_by(id)};
+    MemberView view{.member = member,
+                    .needs_snapshot = needs_snapshot(id),
+                    .newest_level = rise_.newest_of(id),
+                    .marked = rise_.marked_by(id)};
     if (id == config_.self) {
         view.client_address = config_.client_address;
         view.applied = applied;
@@ -250,35 +250,35 @@ api::MemberView Core::view_of(const statemachine::Member& member) const {
     return view;
 }
 
-api::Status Core::status() const {
+Status Core::status() const {
     const auto& globals = machine_.globals();
-    api::Status status{.member_id = config_.self.number,
-                       .role = leader_started_ ? "leader" : "follower",
-                       .leader_id = leader().number,
-                       .ballot = replica_.ballot().number(),
-                       .chosen = replica_.chosen_prefix().number,
-                       .applied = globals.applied,
-                       .epoch = globals.epochs.front().number,
-                       .alpha = globals.alpha,
-                       .version = config_.version,
-                       .boot = config_.boot,
-                       .not_ready_reason = why_not_ready(),
-                       .sessions = machine_.sessions().size(),
-                       .keys = machine_.key_count(),
-                       .key_bytes = machine_.key_bytes(),
-                       .waiting = wait_count_,
-                       .history_floor = globals.history_floor,
-                       .idempotency_keys = machine_.idempotency_key_count(),
-                       .idempotency_clients = machine_.deduplication_use().clients,
-                       .versions = machine_.version_count(),
-                       .version_bytes = machine_.version_bytes(),
-                       .versions_floor = globals.versions_floor,
-                       .elections = replica_.ballots_tried(),
-                       .proposals = proposals_,
-                       .reads = reads_served_,
-                       .alarms = alarms(),
-                       .epochs = globals.epochs,
-                       .format_level = globals.level};
+    Status status{.member_id = config_.self.number,
+                  .role = leader_started_ ? "leader" : "follower",
+                  .leader_id = leader().number,
+                  .ballot = replica_.ballot().number(),
+                  .chosen = replica_.chosen_prefix().number,
+                  .applied = globals.applied,
+                  .epoch = globals.epochs.front().number,
+                  .alpha = globals.alpha,
+                  .version = config_.version,
+                  .boot = config_.boot,
+                  .not_ready_reason = why_not_ready(),
+                  .sessions = machine_.sessions().size(),
+                  .keys = machine_.key_count(),
+                  .key_bytes = machine_.key_bytes(),
+                  .waiting = wait_count_,
+                  .history_floor = globals.history_floor,
+                  .idempotency_keys = machine_.idempotency_key_count(),
+                  .idempotency_clients = machine_.deduplication_use().clients,
+                  .versions = machine_.version_count(),
+                  .version_bytes = machine_.version_bytes(),
+                  .versions_floor = globals.versions_floor,
+                  .elections = replica_.ballots_tried(),
+                  .proposals = proposals_,
+                  .reads = reads_served_,
+                  .alarms = alarms(),
+                  .epochs = globals.epochs,
+                  .format_level = globals.level};
     status.compared = compared();
     status.lacks_majority = lacks_majority();
     status.ready = status.not_ready_reason.empty();

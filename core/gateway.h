@@ -17,7 +17,7 @@
 #include "statemachine/limits.h"
 #include "statemachine/machine.h"
 
-namespace gavel::api {
+namespace gavel::core {
 
 // In which history revisions count: another cluster's has another number, and so has that of one
 // that was made before from the same list of members. 0: there is none yet.
@@ -291,4 +291,4 @@ public:
     virtual statemachine::TimeMs time() const = 0;
 };
 
-}  // namespace gavel::api
+}  // namespace gavel::core

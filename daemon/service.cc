@@ -32,9 +32,9 @@
 #include "daemon/settings.h"
 #include "daemon/stop_request.h"
 #include "daemon/systemd_credentials.h"
+#include "daemon/tls/wires.h"
 #include "daemon/unused.h"
 #include "daemon/version.h"
-#include "daemon/tls/wires.h"
 #include "persistence/failure.h"
 #include "tls/token.h"
 
@@ -133,7 +133,7 @@ void allow_own_names(Options& options) {
 // Called by the core's loop: it turns, so the watchdog may know.
 class Pulse {
 public:
-    void operator()(const api::Status& status) {
+    void operator()(const core::Status& status) {
         const auto now = std::chrono::steady_clock::now();
         if (interval_ && now - fed_at_ >= *interval_ / 2) {
             fed_at_ = now;

@@ -61,7 +61,7 @@ void note_token_use(Call& call) {
             const auto first = uses.end() - static_cast<std::ptrdiff_t>(count);
             services.gateway.submit({.command = statemachine::NoteTokenUses{{first, uses.end()}},
                                      .timeout = services.options.request_timeout},
-                                    [](const SubmitResult&) {});
+                                    [](const core::SubmitResult&) {});
             uses.erase(first, uses.end());
         }
     });
@@ -215,7 +215,7 @@ void admit(const CallPtr& call, const Route& route) {
     look_once_more(call, [call, &route, must_be_confirmed](bool is_confirmed) {
         if (const auto still = early_objection(call->pass)) return refuse_caller(call, *still);
         if (must_be_confirmed && !is_confirmed) {
-            return respond(call, to_problem(Failure{Failure::Kind::no_leader}, false));
+            return respond(call, to_problem(core::Failure{core::Failure::Kind::no_leader}, false));
         }
         let_through(call, route);
     });
@@ -263,7 +263,7 @@ void submit_on_second_look(const CallPtr& call, const statemachine::Command& com
                 pass.is_admitted = true;
                 then(back);
             },
-            [](const CallPtr& back, Failure failure) {
+            [](const CallPtr& back, core::Failure failure) {
                 respond(back, to_problem(failure, false));
             });
     });

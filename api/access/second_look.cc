@@ -8,17 +8,17 @@
 
 namespace gavel::api {
 
-void SecondLook::take(Gateway& gateway, Mailbox& mailbox, Then then) {
+void SecondLook::take(core::Gateway& gateway, Mailbox& mailbox, Then then) {
     if (gateway.leader() == 0) return then(false);
     waiting_.push_back(std::move(then));
     if (!is_reading_) begin(gateway, mailbox);
 }
 
-void SecondLook::begin(Gateway& gateway, Mailbox& mailbox) {
+void SecondLook::begin(core::Gateway& gateway, Mailbox& mailbox) {
     is_reading_ = true;
     const auto batch = std::make_shared<std::vector<Then>>(std::exchange(waiting_, {}));
     const auto done = [this, &gateway, &mailbox, batch](const statemachine::Machine* state,
-                                                        std::optional<Failure>) {
+                                                        std::optional<core::Failure>) {
         mailbox.post([this, &gateway, &mailbox, batch, is_confirmed = state != nullptr] {
             for (const Then& then : std::exchange(*batch, {})) then(is_confirmed);
             is_reading_ = false;

@@ -3,9 +3,12 @@
 #include <functional>
 #include <vector>
 
+namespace gavel::core {
+class Gateway;
+}
+
 namespace gavel::api {
 
-class Gateway;
 class Mailbox;
 
 // A member that lags may not know of a token or right that was just given. So it catches up before
@@ -16,10 +19,10 @@ public:
     // False: no leader has confirmed it in time, and the member's own state has to do.
     using Then = std::function<void(bool is_confirmed)>;
 
-    void take(Gateway& gateway, Mailbox& mailbox, Then then);
+    void take(core::Gateway& gateway, Mailbox& mailbox, Then then);
 
 private:
-    void begin(Gateway& gateway, Mailbox& mailbox);
+    void begin(core::Gateway& gateway, Mailbox& mailbox);
 
     std::vector<Then> waiting_;  // For the next read: the one under way began too early for them.
     bool is_reading_{};

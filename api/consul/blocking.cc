@@ -76,10 +76,10 @@ private:
         const auto self = shared_from_this();
         leave_hub();
         rights_ = rights_now();
-        const ReadOptions options{.stale = way.is_stale,
-                                  .timeout = call_->services.options.request_timeout,
-                                  .large = way.is_large,
-                                  .watches = !way.is_last};
+        const core::ReadOptions options{.stale = way.is_stale,
+                                        .timeout = call_->services.options.request_timeout,
+                                        .large = way.is_large,
+                                        .watches = !way.is_last};
         attention_ = way.is_last ? nullptr : call_->services.hub.attend();
         query(
             call_, options,
@@ -87,13 +87,13 @@ private:
             [self, way](const CallPtr&, const Seen& seen, std::uint64_t applied) {
                 self->on_seen(way, seen, applied);
             },
-            [self, way](const CallPtr&, Failure failure) { self->on_failure(way, failure); });
+            [self, way](const CallPtr&, core::Failure failure) { self->on_failure(way, failure); });
     }
 
     // Other large reads may fill the core's line for a moment. The read keeps its turn meanwhile.
-    void on_failure(Way way, const Failure& failure) {
+    void on_failure(Way way, const core::Failure& failure) {
         const auto bound = bound_.lock();
-        const bool may_pass = way.is_large && failure.kind == Failure::Kind::overloaded &&
+        const bool may_pass = way.is_large && failure.kind == core::Failure::Kind::overloaded &&
                               !call_->services.hub.stopped();
         if (!bound || !may_pass || ++way.failures == failures_max)
             return respond(call_, to_problem(failure, false));
@@ -146,7 +146,8 @@ private:
         const auto bound = bound_.lock();
         if (!bound || call_->is_gone()) return;
         if (seen.lacks_level)
-            return respond(call_, to_problem(Failure{Failure::Kind::needs_level}, false));
+            return respond(call_,
+                           to_problem(core::Failure{core::Failure::Kind::needs_level}, false));
         if (seen.takes_long) return look_in_turn(way.is_last, Turns::Where::in_line);
         if (seen.answer) return answer(way, seen);
         bound->turn = nullptr;

@@ -54,7 +54,7 @@ void execute_one(const CallPtr& call, ConsulOperation operation) {
     const bool prunes = operation.verb == ConsulOperation::Verb::prune;
     execute(
         call, statemachine::ConsulTransact{{std::move(operation)}},
-        [prunes](const CallPtr& back, const Executed& executed) {
+        [prunes](const CallPtr& back, const core::Executed& executed) {
             const auto* outcome = std::get_if<ConsulTransacted>(&executed.outcome);
             if (outcome == nullptr) return respond(back, refusal(*back, executed));
             const auto [verdict, number] = outcome->operations.at(0);

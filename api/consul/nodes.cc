@@ -15,15 +15,15 @@ namespace {
 // The release whose answers these are. Clients choose their requests by it.
 constexpr std::string_view consul_version = "1.8.7";
 
-Address address_of(const MemberView& view) {
+Address address_of(const core::MemberView& view) {
     const auto address = parse_address(view.member.peer_address);
     return address ? *address : Address{};
 }
 
-bool votes(const MemberView& view) { return view.member.role == statemachine::Role::voter; }
+bool votes(const core::MemberView& view) { return view.member.role == statemachine::Role::voter; }
 
-void write_gossip_member(JsonWriter& json, const Call& call, const Status& status,
-                         const MemberView& view) {
+void write_gossip_member(JsonWriter& json, const Call& call, const core::Status& status,
+                         const core::MemberView& view) {
     const Address address = address_of(view);
     json.open('{')
         .text("Name", view.member.name)
@@ -41,17 +41,18 @@ void write_gossip_member(JsonWriter& json, const Call& call, const Status& statu
 }
 
 // The rows of a list, of which a caller without the right gets none.
-using WriteMember = std::function<void(JsonWriter&, const Call&, const Status&, const MemberView&)>;
+using WriteMember =
+    std::function<void(JsonWriter&, const Call&, const core::Status&, const core::MemberView&)>;
 
-Response members_answer(const Call& call, const Status& status, const WriteMember& write) {
+Response members_answer(const Call& call, const core::Status& status, const WriteMember& write) {
     const auto rights = identify(*call.services.gateway.access(), call.pass.shown).rights;
     const bool may_see =
         rights && rights->allows(statemachine::Realm::members, statemachine::verb::read, {});
-    auto members = may_see ? status.members : std::vector<MemberView>();
-    std::ranges::sort(members, {}, [](const MemberView& view) { return view.member.name; });
+    auto members = may_see ? status.members : std::vector<core::MemberView>();
+    std::ranges::sort(members, {}, [](const core::MemberView& view) { return view.member.name; });
     JsonWriter json;
     json.open('[');
-    for (const MemberView& view : members) write(json, call, status, view);
+    for (const core::MemberView& view : members) write(json, call, status, view);
     return filtered_if(!may_see, json_answer(call, json.close(']').take()));
 }
 
@@ -63,11 +64,12 @@ statemachine::Revision index_of_members(const std::vector<statemachine::Epoch>& 
 void answer_catalog(const CallPtr& call, const ReadWish& wish, const WriteMember& write) {
     if (const auto refusal = other_datacenter(*call)) return refuse_query(call, *refusal);
     Answering answering = [write, is_stale = wish.is_stale](const CallPtr& read, const Done& done) {
-        look_at_status(read, [write, is_stale, done](const CallPtr& back, const Status& status) {
-            Response response = members_answer(*back, status, write);
-            response.add("X-Consul-Effective-Consistency", is_stale ? "stale" : "leader");
-            done.answer(std::move(response));
-        });
+        look_at_status(
+            read, [write, is_stale, done](const CallPtr& back, const core::Status& status) {
+                Response response = members_answer(*back, status, write);
+                response.add("X-Consul-Effective-Consistency", is_stale ? "stale" : "leader");
+                done.answer(std::move(response));
+            });
     };
     answer_blocking(call, wish,
                     {.indexes =
@@ -79,16 +81,16 @@ void answer_catalog(const CallPtr& call, const ReadWish& wish, const WriteMember
                                  const statemachine::Machine&) { return Answering(answering); }});
 }
 
-void write_indexes(JsonWriter& json, const Status& status) {
+void write_indexes(JsonWriter& json, const core::Status& status) {
     json.number("CreateIndex", index_of_members(status.epochs))
         .number("ModifyIndex", index_of_members(status.epochs));
 }
 
-using WriteStatus = void (*)(JsonWriter& json, const Call& call, const Status& status);
+using WriteStatus = void (*)(JsonWriter& json, const Call& call, const core::Status& status);
 
 void answer_from_status(const CallPtr& call, WriteStatus write) {
     if (const auto refusal = other_datacenter(*call)) return refuse(call, *refusal);
-    with_status(call, [write](const Call& back, const Status& status) {
+    with_status(call, [write](const Call& back, const core::Status& status) {
         JsonWriter json;
         write(json, back, status);
         return json_answer(back, json.take());
@@ -97,25 +99,25 @@ void answer_from_status(const CallPtr& call, WriteStatus write) {
 
 }  // namespace
 
-bool is_alive(const Status& status, const MemberView& view) {
+bool is_alive(const core::Status& status, const core::MemberView& view) {
     constexpr std::chrono::seconds dead_after{5};
     return view.member.id == status.member_id ||
            (view.last_contact && *view.last_contact <= dead_after);
 }
 
 void show_leader(const CallPtr& call) {
-    answer_from_status(call, [](JsonWriter& json, const Call&, const Status& status) {
+    answer_from_status(call, [](JsonWriter& json, const Call&, const core::Status& status) {
         const auto leader =
             std::ranges::find(status.members, status.leader_id,
-                              [](const MemberView& view) { return view.member.id; });
+                              [](const core::MemberView& view) { return view.member.id; });
         json.text(leader != status.members.end() ? leader->member.peer_address : "");
     });
 }
 
 void show_peers(const CallPtr& call) {
-    answer_from_status(call, [](JsonWriter& json, const Call&, const Status& status) {
+    answer_from_status(call, [](JsonWriter& json, const Call&, const core::Status& status) {
         json.open('[');
-        for (const MemberView& view : status.members) {
+        for (const core::MemberView& view : status.members) {
             if (votes(view)) json.text(view.member.peer_address);
         }
         json.close(']');
@@ -123,9 +125,10 @@ void show_peers(const CallPtr& call) {
 }
 
 void show_self(const CallPtr& call) {
-    with_status(call, [](const Call& back, const Status& status) {
-        const auto self = std::ranges::find(status.members, status.member_id,
-                                            [](const MemberView& view) { return view.member.id; });
+    with_status(call, [](const Call& back, const core::Status& status) {
+        const auto self =
+            std::ranges::find(status.members, status.member_id,
+                              [](const core::MemberView& view) { return view.member.id; });
         if (self == status.members.end()) return answer_to(lack_of_state());
         const ConsulOptions& options = back.services.options.consul;
         const auto ttl_min = std::chrono::nanoseconds(options.session_ttl_min).count();
@@ -141,7 +144,7 @@ void show_self(const CallPtr& call) {
 }
 
 void show_members(const CallPtr& call) {
-    with_status(call, [](const Call& back, const Status& status) {
+    with_status(call, [](const Call& back, const core::Status& status) {
         return members_answer(back, status, write_gossip_member);
     });
 }
@@ -151,7 +154,8 @@ void show_nodes(const CallPtr& call) {
     if (!wish) return;
     answer_catalog(
         call, *wish,
-        [](JsonWriter& json, const Call& back, const Status& status, const MemberView& view) {
+        [](JsonWriter& json, const Call& back, const core::Status& status,
+           const core::MemberView& view) {
             const std::string host = address_of(view).host;
             json.open('{').text("ID", uuid_of(view.member.id)).text("Node", view.member.name);
             json.text("Address", host).text("Datacenter", back.services.options.consul.datacenter);
@@ -165,24 +169,24 @@ void show_node_health(const CallPtr& call) {
     const auto wish = wish_or_refuse(call);
     if (!wish) return;
     if (call->name.empty()) return refuse(call, {400, "Missing node name"});
-    answer_catalog(
-        call, *wish,
-        [](JsonWriter& json, const Call& back, const Status& status, const MemberView& view) {
-            if (view.member.name != lower(back.name)) return;
-            const bool lives = is_alive(status, view);
-            json.open('{').text("Node", view.member.name).text("CheckID", "serfHealth");
-            json.text("Name", "Serf Health Status")
-                .text("Status", lives ? "passing" : "critical")
-                .text("Notes", "");
-            json.text("Output",
-                      lives ? "Agent alive and reachable" : "Agent not live or unreachable");
-            json.text("ServiceID", "")
-                .text("ServiceName", "")
-                .raw("ServiceTags", "[]")
-                .text("Type", "");
-            write_indexes(json.raw("Definition", "{}"), status);
-            json.close('}');
-        });
+    answer_catalog(call, *wish,
+                   [](JsonWriter& json, const Call& back, const core::Status& status,
+                      const core::MemberView& view) {
+                       if (view.member.name != lower(back.name)) return;
+                       const bool lives = is_alive(status, view);
+                       json.open('{').text("Node", view.member.name).text("CheckID", "serfHealth");
+                       json.text("Name", "Serf Health Status")
+                           .text("Status", lives ? "passing" : "critical")
+                           .text("Notes", "");
+                       json.text("Output", lives ? "Agent alive and reachable"
+                                                 : "Agent not live or unreachable");
+                       json.text("ServiceID", "")
+                           .text("ServiceName", "")
+                           .raw("ServiceTags", "[]")
+                           .text("Type", "");
+                       write_indexes(json.raw("Definition", "{}"), status);
+                       json.close('}');
+                   });
 }
 
 void show_datacenters(const CallPtr& call) {
@@ -192,9 +196,9 @@ void show_datacenters(const CallPtr& call) {
 }
 
 void show_raft(const CallPtr& call) {
-    answer_from_status(call, [](JsonWriter& json, const Call&, const Status& status) {
+    answer_from_status(call, [](JsonWriter& json, const Call&, const core::Status& status) {
         json.open('{').key("Servers").open('[');
-        for (const MemberView& view : status.members) {
+        for (const core::MemberView& view : status.members) {
             json.open('{').text("ID", uuid_of(view.member.id)).text("Node", view.member.name);
             json.text("Address", view.member.peer_address)
                 .flag("Leader", view.member.id == status.leader_id);

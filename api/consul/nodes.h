@@ -5,6 +5,6 @@
 namespace gavel::api::consul {
 
 // Whether the member's check serfHealth passes.
-bool is_alive(const Status& status, const MemberView& view);
+bool is_alive(const core::Status& status, const core::MemberView& view);
 
 }  // namespace gavel::api::consul

@@ -155,8 +155,8 @@ bool sees_services(const Call& call) {
 }
 
 // A check tells of its service, too.
-void answer_of_agent(const CallPtr& call, Response (*render)(const Call&, const Status&)) {
-    look_at_status(call, [render](const CallPtr& known, const Status& status) {
+void answer_of_agent(const CallPtr& call, Response (*render)(const Call&, const core::Status&)) {
+    look_at_status(call, [render](const CallPtr& known, const core::Status& status) {
         const std::size_t bytes = known->services.agent.size() * 2 * Agent::entry_bytes_max;
         const auto answer =
             rendered(bytes, [render, status](const Call& back) { return render(back, status); });
@@ -177,7 +177,7 @@ void report_check(const CallPtr& call, std::string status, std::string_view outp
 }  // namespace
 
 void show_services(const CallPtr& call) {
-    answer_of_agent(call, [](const Call& back, const Status&) {
+    answer_of_agent(call, [](const Call& back, const core::Status&) {
         JsonWriter json;
         json.open('{');
         if (sees_services(back)) {
@@ -189,7 +189,7 @@ void show_services(const CallPtr& call) {
 }
 
 void show_checks(const CallPtr& call) {
-    answer_of_agent(call, [](const Call& back, const Status& status) {
+    answer_of_agent(call, [](const Call& back, const core::Status& status) {
         auto services = back.services.agent.services();
         JsonWriter json;
         json.open('{');

@@ -72,10 +72,12 @@ Result<milliseconds, Refusal> life_of(const std::string& ttl, std::chrono::secon
 }
 
 std::optional<Refusal> tie_to_node(statemachine::ConsulTerms& terms,
-                                   const std::vector<std::string>& checks, const Status& status) {
+                                   const std::vector<std::string>& checks,
+                                   const core::Status& status) {
     const auto node = std::ranges::find_if(
-        status.members,
-        [name = lower(terms.node)](const MemberView& view) { return view.member.name == name; });
+        status.members, [name = lower(terms.node)](const core::MemberView& view) {
+            return view.member.name == name;
+        });
     if (node == status.members.end()) return Refusal{500, "Missing node registration"};
     for (const std::string& check : checks) {
         if (check != "serfHealth")
@@ -89,7 +91,8 @@ std::optional<Refusal> tie_to_node(statemachine::ConsulTerms& terms,
 
 }  // namespace
 
-Result<statemachine::OpenSession, Refusal> read_session(const Call& call, const Status& status) {
+Result<statemachine::OpenSession, Refusal> read_session(const Call& call,
+                                                        const core::Status& status) {
     const std::string& text = call.request.body;
     GoObject body(text.empty() ? std::string_view("{}") : text,
                   "struct { LockDelay interface {}; *structs.Alias }", "");

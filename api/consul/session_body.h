@@ -7,6 +7,7 @@
 namespace gavel::api::consul {
 
 // The body of PUT /v1/session/create. `status` names the nodes.
-Result<statemachine::OpenSession, Refusal> read_session(const Call& call, const Status& status);
+Result<statemachine::OpenSession, Refusal> read_session(const Call& call,
+                                                        const core::Status& status);
 
 }  // namespace gavel::api::consul

@@ -106,7 +106,8 @@ Response transacted(const Call& call, const Asked& asked, const ConsulTransacted
         const std::size_t count = outcome.operations.at(i).number;
         // Only the first execution of a command tells its keys.
         if (count > told.size())
-            return answer_to(to_problem(Failure{Failure::Kind::outcome_unknown}, false));
+            return answer_to(
+                to_problem(core::Failure{core::Failure::Kind::outcome_unknown}, false));
         const bool is_tree = operations[i].verb == ConsulOperation::Verb::get_tree;
         constexpr auto config = statemachine::Realm::config;
         constexpr statemachine::Verbs reads = statemachine::verb::read;
@@ -124,7 +125,7 @@ Response transacted(const Call& call, const Asked& asked, const ConsulTransacted
     return filtered_if(is_partial, ended(call, asked, json.close(']').key("Errors").null(), 200));
 }
 
-void answer_transacted(const CallPtr& call, const AskedPtr& asked, const Executed& executed) {
+void answer_transacted(const CallPtr& call, const AskedPtr& asked, const core::Executed& executed) {
     if (!std::holds_alternative<ConsulTransacted>(executed.outcome))
         return respond(call, refusal(*call, executed));
     const auto late = std::chrono::steady_clock::now() + call->services.options.request_timeout;
@@ -156,22 +157,24 @@ Response denied(Call& call, const Asked& asked, const Problem& problem) {
 
 // It takes no slot.
 void look_only(const CallPtr& call, const AskedPtr& asked) {
-    const ReadOptions options{.stale = asked->is_stale,
-                              .timeout = call->services.options.request_timeout,
-                              .large = std::ranges::any_of(asked->body.command.operations,
-                                                           &ConsulOperation::names_a_tree)};
+    const core::ReadOptions options{.stale = asked->is_stale,
+                                    .timeout = call->services.options.request_timeout,
+                                    .large = std::ranges::any_of(asked->body.command.operations,
+                                                                 &ConsulOperation::names_a_tree)};
     query(
         call, options,
-        [asked](const statemachine::Machine& state) -> std::optional<Executed> {
+        [asked](const statemachine::Machine& state) -> std::optional<core::Executed> {
             if (state.globals().level < statemachine::consul_level) return std::nullopt;
             auto seen = state.look(asked->body.command);
-            return Executed{.outcome = std::move(seen.outcome), .got = std::move(seen.got)};
+            return core::Executed{.outcome = std::move(seen.outcome), .got = std::move(seen.got)};
         },
-        [asked](const CallPtr& back, const std::optional<Executed>& seen, std::uint64_t) {
+        [asked](const CallPtr& back, const std::optional<core::Executed>& seen, std::uint64_t) {
             if (seen) return answer_transacted(back, asked, *seen);
-            respond(back, to_problem(Failure{Failure::Kind::needs_level}, false));
+            respond(back, to_problem(core::Failure{core::Failure::Kind::needs_level}, false));
         },
-        [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, false)); });
+        [](const CallPtr& back, core::Failure failure) {
+            respond(back, to_problem(failure, false));
+        });
 }
 
 }  // namespace
@@ -194,7 +197,7 @@ void run_transaction(const CallPtr& call) {
     if (only_reads)
         return require(call, needs_of(command),
                        [asked](const CallPtr& allowed) { look_only(allowed, asked); });
-    execute(call, std::move(command), [asked](const CallPtr& back, const Executed& executed) {
+    execute(call, std::move(command), [asked](const CallPtr& back, const core::Executed& executed) {
         answer_transacted(back, asked, executed);
     });
 }

@@ -9,7 +9,7 @@ namespace gavel::api {
 using statemachine::Ptr;
 using statemachine::Schema;
 
-Ptr<Schema> SchemaBook::governing(const Gateway::Schemas& schemas, std::string_view key) {
+Ptr<Schema> SchemaBook::governing(const core::Gateway::Schemas& schemas, std::string_view key) {
     if (schemas == nullptr) return nullptr;
     const auto prefix_of = [](const Ptr<Schema>& one) -> std::string_view { return one->prefix; };
     // Each prefix of the key begins the last schema that sorts before the key, too.
@@ -32,7 +32,7 @@ std::vector<JsonSchema::Reason> SchemaBook::judge(const JsonSchema& schema,
     return schema.judge(value, effort);
 }
 
-SchemaBook::Verdict SchemaBook::judge(const Gateway::Schemas& schemas, std::string_view key,
+SchemaBook::Verdict SchemaBook::judge(const core::Gateway::Schemas& schemas, std::string_view key,
                                       std::string_view content_type, std::string_view value,
                                       Effort& effort) {
     Verdict verdict{.schema = governing(schemas, key), .reasons = {}};
@@ -74,7 +74,7 @@ std::shared_ptr<SchemaBook::Read> SchemaBook::find(const Schema& schema) {
     return kept->second.read;
 }
 
-void SchemaBook::keep(const Gateway::Schemas& schemas, const Schema& schema,
+void SchemaBook::keep(const core::Gateway::Schemas& schemas, const Schema& schema,
                       const std::shared_ptr<Read>& read) {
     const std::size_t bytes =
         sizeof(Read) + (read->schema ? read->schema->bytes() : read->schema.error().why.size());

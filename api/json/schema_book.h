@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/gateway.h"
 #include "api/json/json_schema.h"
+#include "core/gateway.h"
 
 namespace gavel::api {
 
@@ -27,11 +27,11 @@ public:
         std::uint64_t reading{};
         statemachine::Revision revision() const { return schema ? schema->revision : 0; }
     };
-    Verdict judge(const Gateway::Schemas& schemas, std::string_view key,
+    Verdict judge(const core::Gateway::Schemas& schemas, std::string_view key,
                   std::string_view content_type, std::string_view value, Effort& effort);
 
     // That of the longest prefix.
-    static statemachine::Ptr<statemachine::Schema> governing(const Gateway::Schemas& schemas,
+    static statemachine::Ptr<statemachine::Schema> governing(const core::Gateway::Schemas& schemas,
                                                              std::string_view key);
     // What is not said to be JSON fits no schema.
     static std::vector<JsonSchema::Reason> judge(const JsonSchema& schema,
@@ -62,7 +62,7 @@ private:
     };
 
     std::shared_ptr<Read> find(const statemachine::Schema& schema);  // Null: it is not kept.
-    void keep(const Gateway::Schemas& schemas, const statemachine::Schema& schema,
+    void keep(const core::Gateway::Schemas& schemas, const statemachine::Schema& schema,
               const std::shared_ptr<Read>& read);
 
     const std::size_t bytes_max_;

@@ -12,7 +12,7 @@
 namespace gavel::api {
 namespace {
 
-Response switched_on(const Call& call, const Executed& executed) {
+Response switched_on(const Call& call, const core::Executed& executed) {
     const auto* changed = std::get_if<statemachine::AccessChanged>(&executed.outcome);
     if (changed == nullptr) return problem_response(call, refusal(call, executed));
     JsonWriter json;
@@ -113,7 +113,7 @@ void enable_access(const CallPtr& call) {
         }
         call->pass.count_as_socket();
     }
-    look_at_status(call, [](const CallPtr& back, const Status& status) {
+    look_at_status(call, [](const CallPtr& back, const core::Status& status) {
         const bool needs_tls = back->services.options.access.peers_need_tls;
         if (const auto name = plain_member_elsewhere(status, needs_tls); !name.empty()) {
             return respond(

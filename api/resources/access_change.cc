@@ -9,7 +9,7 @@
 namespace gavel::api {
 namespace {
 
-Response access_changed(const Call& call, const Executed& executed) {
+Response access_changed(const Call& call, const core::Executed& executed) {
     static_assert(fields_of<statemachine::AccessChanged> == 3);
     if (const auto* failed = std::get_if<statemachine::PreconditionFailed>(&executed.outcome)) {
         Problem problem = to_problem(executed.outcome);

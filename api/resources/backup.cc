@@ -19,7 +19,7 @@ Response head() {
 // client holds no more than one.
 class Copy : public std::enable_shared_from_this<Copy> {
 public:
-    Copy(CallPtr call, std::shared_ptr<Backup> backup, std::shared_ptr<void> place)
+    Copy(CallPtr call, std::shared_ptr<core::Backup> backup, std::shared_ptr<void> place)
         : call_(std::move(call)), backup_(std::move(backup)), place_(std::move(place)) {}
 
     // The head waits for the first piece: after it, a failure looks like an end to curl.
@@ -46,12 +46,12 @@ private:
         // It holds pages of the state: not for ever, however patient the client is.
         timer_ = mailbox.after(call_->services.options.backup_time,
                                [me = shared_from_this()] { me->end(); });
-        backup_->read([&mailbox, me = shared_from_this()](Backup::Piece piece) {
+        backup_->read([&mailbox, me = shared_from_this()](core::Backup::Piece piece) {
             mailbox.post([me, piece = std::move(piece)] { me->write(piece); });
         });
     }
 
-    void write(const Backup::Piece& piece) {
+    void write(const core::Backup::Piece& piece) {
         reading_ = false;
         if (backup_ == nullptr) return;
         if (piece.bytes != nullptr && !std::exchange(has_begun_, true)) begin_stream();
@@ -72,7 +72,7 @@ private:
     }
 
     CallPtr call_;
-    std::shared_ptr<Backup> backup_;  // Null: it has ended.
+    std::shared_ptr<core::Backup> backup_;  // Null: it has ended.
     std::shared_ptr<void> place_;
     Timer timer_{};
     bool has_begun_{};
@@ -80,21 +80,23 @@ private:
     bool was_last_{};
 };
 
-void refuse_backup(const CallPtr& call, Failure failure) {
+void refuse_backup(const CallPtr& call, core::Failure failure) {
     respond(call, to_problem(failure, false));
 }
 
 void copy(const CallPtr& call, statemachine::Revision least, std::chrono::milliseconds timeout,
           std::shared_ptr<void> place) {
     auto& mailbox = call->services.mailbox;
-    call->services.gateway.backup(least, timeout, [call, &mailbox, place](BackupResult result) {
-        mailbox.post([call, place, result = std::move(result)] {
-            if (const auto* failure = std::get_if<Failure>(&result)) {
-                return refuse_backup(call, *failure);
-            }
-            std::make_shared<Copy>(call, std::get<std::shared_ptr<Backup>>(result), place)->start();
+    call->services.gateway.backup(
+        least, timeout, [call, &mailbox, place](core::BackupResult result) {
+            mailbox.post([call, place, result = std::move(result)] {
+                if (const auto* failure = std::get_if<core::Failure>(&result)) {
+                    return refuse_backup(call, *failure);
+                }
+                std::make_shared<Copy>(call, std::get<std::shared_ptr<core::Backup>>(result), place)
+                    ->start();
+            });
         });
-    });
 }
 
 }  // namespace

@@ -70,7 +70,7 @@ Result<statemachine::PutKey, Problem> parse_put(Call& call) {
     return command;
 }
 
-Response was_put(const Call& call, const Executed& executed) {
+Response was_put(const Call& call, const core::Executed& executed) {
     static_assert(fields_of<statemachine::KeyPut> == 2);
     const auto* put = std::get_if<statemachine::KeyPut>(&executed.outcome);
     if (put == nullptr) return problem_response(call, refusal(call, executed));
@@ -83,7 +83,7 @@ Response was_put(const Call& call, const Executed& executed) {
     return response;
 }
 
-Response was_deleted(const Call& call, const Executed& executed) {
+Response was_deleted(const Call& call, const core::Executed& executed) {
     static_assert(fields_of<statemachine::KeyDeleted> == 0);
     static_assert(fields_of<statemachine::PrefixDeleted> == 1);
     const auto* all = std::get_if<statemachine::PrefixDeleted>(&executed.outcome);
@@ -202,7 +202,7 @@ struct KeyAsked {
     std::size_t bytes() const { return conditions.bytes_of(at.value); }
 };
 
-void get_past_key(const CallPtr& call, const ReadOptions& options, KeyConditions conditions,
+void get_past_key(const CallPtr& call, const core::ReadOptions& options, KeyConditions conditions,
                   Revision revision) {
     call->pass.needs.push_back(
         need_of_history(call->name, statemachine::Need::Kind::name, revision));
@@ -249,7 +249,7 @@ void get_key(const CallPtr& call) {
     if (wait->value_or(std::chrono::milliseconds(0)).count() > 0 && conditions->if_none_match) {
         return wait_for_key(call, *options, **wait);
     }
-    ReadOptions of_key = *options;
+    core::ReadOptions of_key = *options;
     of_key.key = call->name;
     read(
         call, of_key,

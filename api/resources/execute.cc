@@ -8,8 +8,8 @@
 #include "api/resources/judged.h"
 #include "api/resources/resources.h"
 #include "base/hash.h"
-#include "statemachine/limits.h"
 #include "statemachine/deduplication/repeats.h"
+#include "statemachine/limits.h"
 
 namespace gavel::api {
 namespace {
@@ -47,15 +47,15 @@ void take_fingerprint(Call& call, std::string_view body) {
         call.fingerprint = fingerprint(call.request, body);
 }
 
-void submit_and_tell(const CallPtr& call, Submission&& submission, FinishFurther finish) {
+void submit_and_tell(const CallPtr& call, core::Submission&& submission, FinishFurther finish) {
     submission.timeout = call->services.options.request_timeout;
     if (call->waiting != nullptr) submission.asker = call->waiting;
     submission.caller = call->pass.who.caller;
-    auto done = [call, finish = std::move(finish)](SubmitResult result) mutable {
+    auto done = [call, finish = std::move(finish)](core::SubmitResult result) mutable {
         auto& mailbox = call->services.mailbox;
         mailbox.post(
             [call = std::move(call), finish = std::move(finish), result = std::move(result)] {
-                if (const auto* executed = std::get_if<Executed>(&result)) {
+                if (const auto* executed = std::get_if<core::Executed>(&result)) {
                     call->revision = executed->applied;
                     if (executed->certified) call->pass.count_as(executed->certified);
                 }
@@ -75,7 +75,7 @@ bool has_lost_its_certificate(const Call& call) {
 
 // A wait that lost its right ends like one whose time is up. And the command that finds a repeat
 // may have needed less than the request does.
-std::optional<Problem> objection_to(Call& call, const Executed& executed) {
+std::optional<Problem> objection_to(Call& call, const core::Executed& executed) {
     const auto& outcome = executed.outcome;
     if (const auto* denied = std::get_if<statemachine::Denied>(&outcome))
         return problem_of(call, *denied);
@@ -100,25 +100,25 @@ bool is_beyond_allowance(const statemachine::Outcome& outcome) {
     return reached != nullptr && reached->what >= statemachine::LimitReached::What::own_sessions;
 }
 
-void submit(const CallPtr& call, Submission&& submission, Finish finish) {
+void submit(const CallPtr& call, core::Submission&& submission, Finish finish) {
     const bool has_key = submission.idempotency.has_value();
-    submit_and_tell(
-        call, std::move(submission),
-        [finish = std::move(finish), has_key](const CallPtr& back, const SubmitResult& result) {
-            if (const auto* failure = std::get_if<Failure>(&result)) {
-                return respond(back, to_problem(*failure, has_key));
-            }
-            const auto& executed = std::get<Executed>(result);
-            if (const auto problem = objection_to(*back, executed))
-                return refuse_caller(back, *problem);
-            if (is_beyond_allowance(executed.outcome))
-                back->pass.refusal = to_problem(executed.outcome).detail;
-            finish(back, executed);
-        });
+    submit_and_tell(call, std::move(submission),
+                    [finish = std::move(finish), has_key](const CallPtr& back,
+                                                          const core::SubmitResult& result) {
+                        if (const auto* failure = std::get_if<core::Failure>(&result)) {
+                            return respond(back, to_problem(*failure, has_key));
+                        }
+                        const auto& executed = std::get<core::Executed>(result);
+                        if (const auto problem = objection_to(*back, executed))
+                            return refuse_caller(back, *problem);
+                        if (is_beyond_allowance(executed.outcome))
+                            back->pass.refusal = to_problem(executed.outcome).detail;
+                        finish(back, executed);
+                    });
 }
 
 void submit(const CallPtr& call, statemachine::Command command, Finish finish) {
-    Submission submission{.command = std::move(command), .idempotency = {}, .timeout = {}};
+    core::Submission submission{.command = std::move(command), .idempotency = {}, .timeout = {}};
     if (const auto* key = call->request.header("idempotency-key"))
         submission.idempotency = {*key, call->fingerprint};
     submit(call, std::move(submission), std::move(finish));
@@ -140,23 +140,25 @@ void submit_judged(const CallPtr& call, const std::shared_ptr<Judged>& judged);
 
 // An unfit transaction names no sessions, so nobody has looked whether those of its puts live.
 void finish_as_it_was_asked(const CallPtr& call, const std::shared_ptr<Judged>& judged,
-                            const Executed& first) {
+                            const core::Executed& first) {
     query(
-        call, ReadOptions{.stale = true, .timeout = call->services.options.request_timeout},
+        call, core::ReadOptions{.stale = true, .timeout = call->services.options.request_timeout},
         [judged, first](const statemachine::Machine& state) {
             auto over = statemachine::over_since(state, judged->command, first.outcome);
             if (!over) return first;
-            return Executed{.revision = first.revision,
-                            .repeated = true,
-                            .outcome = *std::move(over),
-                            .applied = state.applied(),
-                            .over = true};
+            return core::Executed{.revision = first.revision,
+                                  .repeated = true,
+                                  .outcome = *std::move(over),
+                                  .applied = state.applied(),
+                                  .over = true};
         },
-        [judged](const CallPtr& back, const Executed& told, std::uint64_t) {
+        [judged](const CallPtr& back, const core::Executed& told, std::uint64_t) {
             back->revision = told.applied;
             judged->finish(back, told);
         },
-        [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, true)); });
+        [](const CallPtr& back, core::Failure failure) {
+            respond(back, to_problem(failure, true));
+        });
 }
 
 // It may have been done before, under the same Idempotency-Key, when another schema governed: then
@@ -166,7 +168,8 @@ void refuse_judged(const CallPtr& call, const std::shared_ptr<Judged>& judged, P
     statemachine::Command unfit = judged->command;
     make_unfit(unfit);
     submit(call, std::move(unfit),
-           [judged, problem = std::move(problem)](const CallPtr& back, const Executed& executed) {
+           [judged, problem = std::move(problem)](const CallPtr& back,
+                                                  const core::Executed& executed) {
                // Whatever else kept it from being done now: it was not done before.
                if (statemachine::is_passing(executed.outcome)) {
                    return respond(back, problem);
@@ -182,7 +185,7 @@ void refuse_judged(const CallPtr& call, const std::shared_ptr<Judged>& judged, P
 void judge_roll_back(const CallPtr& call, const std::shared_ptr<Judged>& judged) {
     auto& command = std::get<statemachine::RollBack>(judged->command);
     query(
-        call, ReadOptions{.timeout = call->services.options.request_timeout, .large = true},
+        call, core::ReadOptions{.timeout = call->services.options.request_timeout, .large = true},
         [command](const statemachine::Machine& state) { return state.plan(command); },
         [judged](const CallPtr& back, const statemachine::RollBackPlan& plan, std::uint64_t) {
             judge(back, plan, judged->deadline,
@@ -192,7 +195,9 @@ void judge_roll_back(const CallPtr& call, const std::shared_ptr<Judged>& judged)
                       submit_judged(after, judged);
                   });
         },
-        [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, false)); });
+        [](const CallPtr& back, core::Failure failure) {
+            respond(back, to_problem(failure, false));
+        });
 }
 
 // 0: no schema governs what it puts.
@@ -215,7 +220,7 @@ void judge_in_turn(const CallPtr& call, const std::shared_ptr<Judged>& judged, s
     // It may take long whatever its bytes are, so it shares no lane with the smallest chores.
     call->services.mailbox.in_turn(Budget::small_bytes + bytes, [call, judged, then] {
         if (std::chrono::steady_clock::now() < judged->deadline) return then(call, judged);
-        respond(call, to_problem(Failure{Failure::Kind::overloaded}, false));
+        respond(call, to_problem(core::Failure{core::Failure::Kind::overloaded}, false));
     });
 }
 
@@ -230,12 +235,14 @@ void judge_for_good(const CallPtr& call, const std::shared_ptr<Judged>& judged) 
 // Said to be unfit by a state that others may be ahead of: that is no answer yet.
 void look_again(const CallPtr& call, const std::shared_ptr<Judged>& judged) {
     query(
-        call, ReadOptions{.timeout = call->services.options.request_timeout},
+        call, core::ReadOptions{.timeout = call->services.options.request_timeout},
         [](const statemachine::Machine&) { return 0; },
         [judged](const CallPtr& back, int, std::uint64_t) {
             judge_in_turn(back, judged, bytes_to_judge(*back, judged->command), judge_for_good);
         },
-        [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, false)); });
+        [](const CallPtr& back, core::Failure failure) {
+            respond(back, to_problem(failure, false));
+        });
 }
 
 void judge_and_submit(const CallPtr& call, const std::shared_ptr<Judged>& judged) {
@@ -247,7 +254,7 @@ void judge_and_submit(const CallPtr& call, const std::shared_ptr<Judged>& judged
 }
 
 void submit_judged(const CallPtr& call, const std::shared_ptr<Judged>& judged) {
-    submit(call, judged->command, [judged](const CallPtr& back, const Executed& executed) {
+    submit(call, judged->command, [judged](const CallPtr& back, const core::Executed& executed) {
         if (!std::holds_alternative<statemachine::SchemaChanged>(executed.outcome)) {
             return judged->finish(back, executed);
         }
@@ -310,7 +317,7 @@ void answer_if_repeated(const CallPtr& call, Finish finish,
     const statemachine::PutOperation unfit{.key = "unfit", .schema = statemachine::no_schema};
     submit(call, statemachine::Transact{.then = {unfit}},
            [finish = std::move(finish), go_on = std::move(go_on), seen = call->revision](
-               const CallPtr& back, const Executed& executed) {
+               const CallPtr& back, const core::Executed& executed) {
                // That is never kept, so it is nobody's first answer.
                if (!statemachine::is_passing(executed.outcome)) return finish(back, executed);
                back->revision = seen;  // It tells nothing of the state.
@@ -319,7 +326,7 @@ void answer_if_repeated(const CallPtr& call, Finish finish,
 }
 
 Finish finish_by(Render render) {
-    return [render](const CallPtr& call, const Executed& executed) {
+    return [render](const CallPtr& call, const core::Executed& executed) {
         call->respond(render(*call, executed));
     };
 }

@@ -19,21 +19,21 @@ using doctor::Finding;
 using doctor::KnownMember;
 using doctor::MemberStatus;
 
-bool will_vote(const Status& status, statemachine::MemberNumber id) {
+bool will_vote(const core::Status& status, statemachine::MemberNumber id) {
     const auto& members = status.epochs.back().members;
     const auto member = std::ranges::find(members, id, &statemachine::Member::id);
     return member != members.end() && member->wants_vote;
 }
 
 // The others' reports are older than this member's slot, so a member that keeps up has no lag.
-std::uint64_t own_lag(const Status& status) {
+std::uint64_t own_lag(const core::Status& status) {
     std::uint64_t furthest = status.applied;
-    for (const MemberView& view : status.members)
+    for (const core::MemberView& view : status.members)
         furthest = std::max<std::uint64_t>(furthest, view.applied.value_or(0));
     return furthest - status.applied;
 }
 
-KnownMember as_known(const MemberView& view, const Status& status) {
+KnownMember as_known(const core::MemberView& view, const core::Status& status) {
     const bool is_own = view.member.id == status.member_id;
     return {.id = view.member.id,
             .name = view.member.name,
@@ -45,7 +45,7 @@ KnownMember as_known(const MemberView& view, const Status& status) {
             .is_connected = view.is_connected};
 }
 
-MemberStatus account_of(const MemberView& view, const Condition& condition) {
+MemberStatus account_of(const core::MemberView& view, const core::Condition& condition) {
     return {.id = view.member.id,
             .name = view.member.name,
             .leader = condition.leader_id,
@@ -63,14 +63,15 @@ MemberStatus account_of(const MemberView& view, const Condition& condition) {
             .url = view.client_address};
 }
 
-MemberStatus own_account(const Call& call, const Status& status) {
+MemberStatus own_account(const Call& call, const core::Status& status) {
     const auto own = std::ranges::find(status.members, status.member_id,
-                                       [](const MemberView& each) { return each.member.id; });
-    const MemberView view{.member = {.id = status.member_id, .name = status.name},
-                          .client_address = own != status.members.end() ? own->client_address : "",
-                          .version = status.version,
-                          .newest_level = statemachine::newest_level,
-                          .marked = status.marked};
+                                       [](const core::MemberView& each) { return each.member.id; });
+    const core::MemberView view{
+        .member = {.id = status.member_id, .name = status.name},
+        .client_address = own != status.members.end() ? own->client_address : "",
+        .version = status.version,
+        .newest_level = statemachine::newest_level,
+        .marked = status.marked};
     MemberStatus account =
         account_of(view, {status.ready, status.leader_id, status.format_level, status.compared,
                           status.log_bytes, status.log_bytes_max, status.state_bytes,
@@ -90,12 +91,12 @@ void drop_alarms_of_silence(MemberStatus& account, const KnownMember& missing) {
 }
 
 // `accounts` keeps what the picture points to.
-doctor::Picture picture_of(const Call& call, const Status& status,
+doctor::Picture picture_of(const Call& call, const core::Status& status,
                            std::deque<MemberStatus>& accounts) {
     doctor::Picture picture{.best = &accounts.emplace_back(own_account(call, status)),
                             .has_pending = status.epochs.size() > 1,
                             .knows_callers = false};
-    for (const MemberView& view : status.members) {
+    for (const core::MemberView& view : status.members) {
         const KnownMember& known = picture.members.emplace_back(as_known(view, status));
         if (view.member.id == status.member_id) continue;
         if (view.condition && known.is_heard()) {
@@ -137,7 +138,7 @@ std::vector<Finding> findings_in(const doctor::Picture& picture) {
     return examination.take();
 }
 
-void write_health_of(JsonWriter& json, const MemberView& view, const KnownMember& known,
+void write_health_of(JsonWriter& json, const core::MemberView& view, const KnownMember& known,
                      statemachine::TimeMs now) {
     json.open('{').number("member_id", known.id).text("name", known.name);
     json.text("role", to_string(view.member.role)).flag("wants_vote", known.wants_vote);
@@ -156,7 +157,7 @@ void write_health_of(JsonWriter& json, const MemberView& view, const KnownMember
 
 }  // namespace
 
-std::string health_json(const Call& call, const Status& status) {
+std::string health_json(const Call& call, const core::Status& status) {
     std::deque<MemberStatus> accounts;
     const doctor::Picture picture = picture_of(call, status, accounts);
     const doctor::Margin margin = margin_of(picture);
@@ -178,7 +179,7 @@ std::string health_json(const Call& call, const Status& status) {
 }
 
 void get_health(const CallPtr& call) {
-    with_status(call, [](const Call& back, const Status& status) {
+    with_status(call, [](const Call& back, const core::Status& status) {
         if (status.lacks_state) return problem_response(back, lack_of_state());
         return json_response(200, health_json(back, status));
     });

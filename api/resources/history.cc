@@ -126,8 +126,8 @@ void list_changes(const CallPtr& call, const std::string& key) {
     const auto options = read_options(*call);
     if (!options) return respond(call, options.error());
     reach(call, *options, before.value_or(0),
-          [key, before, limit = asked->limit, keys_only = *keys_only](const CallPtr& back,
-                                                                      const ReadOptions& reached) {
+          [key, before, limit = asked->limit, keys_only = *keys_only](
+              const CallPtr& back, const core::ReadOptions& reached) {
               read(
                   back, reached,
                   [back, key, before, limit, keys_only](const Machine& state) {
@@ -227,7 +227,7 @@ Result<std::string, Problem> key_of_history(const Call& call) {
     return *key;
 }
 
-Response past_erased(const Call& call, const Executed& executed) {
+Response past_erased(const Call& call, const core::Executed& executed) {
     static_assert(fields_of<statemachine::PastErased> == 1);
     const auto* erased = std::get_if<statemachine::PastErased>(&executed.outcome);
     if (erased == nullptr) return problem_response(call, refusal(call, executed));

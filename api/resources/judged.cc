@@ -96,7 +96,7 @@ namespace {
 // A command whose values are being judged.
 struct Putting {
     std::vector<PutOfCommand> puts{};
-    Gateway::Schemas schemas{};
+    core::Gateway::Schemas schemas{};
     Deadline deadline{};
     std::function<void(const CallPtr&, std::optional<Problem>)> then{};
     std::size_t next{};
@@ -116,7 +116,7 @@ void judge_further(const CallPtr& call, Putting putting) {
     }
     if (putting.next == putting.puts.size()) return putting.then(call, std::nullopt);
     if (std::chrono::steady_clock::now() >= putting.deadline) {
-        return respond(call, to_problem(Failure{Failure::Kind::overloaded}, false));
+        return respond(call, to_problem(core::Failure{core::Failure::Kind::overloaded}, false));
     }
     call->services.mailbox.in_turn(effort_per_turn, [call, putting = std::move(putting)]() mutable {
         if (!call->is_gone()) judge_further(call, std::move(putting));
@@ -126,7 +126,7 @@ void judge_further(const CallPtr& call, Putting putting) {
 // A rollback whose values are being judged.
 struct Restoring {
     statemachine::RollBackPlan plan{};
-    Gateway::Schemas schemas{};
+    core::Gateway::Schemas schemas{};
     Deadline deadline{};
     std::function<void(const CallPtr&, const RestoredVerdict&)> then{};
     std::size_t next{};
@@ -166,7 +166,7 @@ void judge_further(const CallPtr& call, const std::shared_ptr<Restoring>& restor
         return restoring->then(call, restoring->good());
     }
     if (std::chrono::steady_clock::now() >= restoring->deadline) {
-        return respond(call, to_problem(Failure{Failure::Kind::timed_out}, false));
+        return respond(call, to_problem(core::Failure{core::Failure::Kind::timed_out}, false));
     }
     call->services.mailbox.in_turn(effort_per_turn, [call, restoring] {
         if (!call->is_gone()) judge_further(call, restoring);

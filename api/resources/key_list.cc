@@ -156,7 +156,8 @@ void list_keys(const CallPtr& call) {
     const Revision cursor = goes_on ? *asked->page.revision : 0;
     statemachine::Needs needs{{statemachine::Need::Kind::some, statemachine::Realm::config,
                                statemachine::verb::read, asked->prefix}};
-    const auto list = [asked = *std::move(asked)](const CallPtr& back, const ReadOptions& reached) {
+    const auto list = [asked = *std::move(asked)](const CallPtr& back,
+                                                  const core::ReadOptions& reached) {
         read(
             back, reached,
             [back, asked](const Machine& state) {

@@ -2,10 +2,10 @@
 #include <string>
 
 #include "api/json/json.h"
-#include "core/membership/member_plan.h"
 #include "api/names.h"
 #include "api/numbers.h"
 #include "api/resources/resources.h"
+#include "core/membership/member_plan.h"
 
 namespace gavel::api {
 namespace {
@@ -13,8 +13,8 @@ namespace {
 using statemachine::MemberNumber;
 using statemachine::Role;
 
-Result<HandOverWish, Problem> parse_wish(const Call& call) {
-    HandOverWish wish;
+Result<core::HandOverWish, Problem> parse_wish(const Call& call) {
+    core::HandOverWish wish;
     if (call.request.body.empty()) return wish;
     const auto fields = parse_json_object(call.request.body);
     if (!fields) return Problem{ProblemCode::malformed_body, "the body " + fields.error().why};
@@ -36,15 +36,15 @@ Result<HandOverWish, Problem> parse_wish(const Call& call) {
 }
 
 // Voters of the set that governs now.
-bool is_voter(const Status& status, MemberNumber id) {
+bool is_voter(const core::Status& status, MemberNumber id) {
     const auto& members = status.epochs.front().members;
     const auto member = std::ranges::find(members, id, &statemachine::Member::id);
     return member != members.end() && member->role == Role::voter;
 }
 
-std::optional<Problem> check_named(const Status& status, MemberNumber id, bool force) {
-    const auto view = std::ranges::find(status.members, id,
-                                        [](const MemberView& each) { return each.member.id; });
+std::optional<Problem> check_named(const core::Status& status, MemberNumber id, bool force) {
+    const auto view = std::ranges::find(
+        status.members, id, [](const core::MemberView& each) { return each.member.id; });
     if (view == status.members.end()) {
         return Problem{ProblemCode::member_not_found, "there is no member " + std::to_string(id)};
     }
@@ -53,13 +53,13 @@ std::optional<Problem> check_named(const Status& status, MemberNumber id, bool f
                                                      view->member.name + ") is not a voter"};
     }
     if (id == status.leader_id || force) return std::nullopt;
-    auto unfit = why_not_live(status, view->member);
+    auto unfit = core::why_not_live(status, view->member);
     if (unfit) return Problem{ProblemCode::not_caught_up, *std::move(unfit)};
     return std::nullopt;
 }
 
 // Anyone but `instead_of`, or else but who leads now. It may lead already.
-std::optional<Problem> check_anyone(const Status& status, MemberNumber instead_of) {
+std::optional<Problem> check_anyone(const core::Status& status, MemberNumber instead_of) {
     const MemberNumber from = instead_of != 0 ? instead_of : status.leader_id;
     const bool another = std::ranges::any_of(
         status.epochs.front().members,
@@ -68,13 +68,13 @@ std::optional<Problem> check_anyone(const Status& status, MemberNumber instead_o
     return Problem{ProblemCode::cannot_lead, "the cluster has no other voter"};
 }
 
-void answer(const CallPtr& call, MemberNumber wanted, const HandOverResult& result) {
-    if (const auto* led = std::get_if<Led>(&result)) {
+void answer(const CallPtr& call, MemberNumber wanted, const core::HandOverResult& result) {
+    if (const auto* led = std::get_if<core::Led>(&result)) {
         JsonWriter json;
         json.open('{').number("leader_id", led->leader_id).number("ballot", led->ballot);
         return call->respond(json_response(200, json.close('}').take()));
     }
-    auto problem = to_problem(std::get<Failure>(result), false);
+    auto problem = to_problem(std::get<core::Failure>(result), false);
     if (problem.code == ProblemCode::timed_out) {
         problem.detail = wanted != 0
                              ? "member " + std::to_string(wanted) + " has not become the leader yet"
@@ -93,16 +93,17 @@ void hand_leadership_over(const CallPtr& call) {
     const auto force = call->parameters.permission("force");
     if (!force) return respond(call, force.error());
     parsed->force = *force;
-    call->services.gateway.status([call, wish = *parsed](const Status& status) {
+    call->services.gateway.status([call, wish = *parsed](const core::Status& status) {
         auto problem = wish.to != 0 ? check_named(status, wish.to, wish.force)
                                     : check_anyone(status, wish.instead_of);
         call->services.mailbox.post([call, wish, problem = std::move(problem)] {
             if (problem) return respond(call, *problem);
-            call->services.gateway.hand_over(
-                wish, call->services.options.request_timeout, [call, wish](HandOverResult result) {
-                    call->services.mailbox.post(
-                        [call, wish, result] { answer(call, wish.to, result); });
-                });
+            call->services.gateway.hand_over(wish, call->services.options.request_timeout,
+                                             [call, wish](core::HandOverResult result) {
+                                                 call->services.mailbox.post([call, wish, result] {
+                                                     answer(call, wish.to, result);
+                                                 });
+                                             });
         });
     });
 }

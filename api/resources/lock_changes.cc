@@ -280,7 +280,7 @@ void answer_acquire(const CallPtr& call, Command command, WriteWhat write_what) 
     }
     const auto session = command.session;
     execute(call, std::move(command),
-            [session, write_what](const CallPtr& back, const Executed& executed) {
+            [session, write_what](const CallPtr& back, const core::Executed& executed) {
                 const auto* granted = std::get_if<statemachine::LockGranted>(&executed.outcome);
                 if (granted == nullptr) return respond(back, refusal(*back, executed));
                 JsonWriter json;
@@ -295,7 +295,7 @@ void answer_acquire(const CallPtr& call, Command command, WriteWhat write_what) 
             });
 }
 
-Response released(const Call& call, const Executed& executed) {
+Response released(const Call& call, const core::Executed& executed) {
     static_assert(fields_of<statemachine::LockReleased> == 1);
     static_assert(fields_of<statemachine::LeftQueue> == 0);
     if (std::holds_alternative<statemachine::LockHeld>(executed.outcome)) {

@@ -84,14 +84,14 @@ std::vector<SessionId> holders_of(std::span<const LockView> views) {
     std::set<SessionId> holders;
     for (const auto& view : views) {
         for (const auto& holder : view.lock.holders) {
-            if (holders.size() < Gateway::leases_max) holders.insert(holder->session);
+            if (holders.size() < core::Gateway::leases_max) holders.insert(holder->session);
         }
     }
     return {holders.begin(), holders.end()};
 }
 
 // Name, whether it is held, under which limit, and by whom.
-void write_head(JsonWriter& json, const LockView& view, const Leases& leases) {
+void write_head(JsonWriter& json, const LockView& view, const core::Leases& leases) {
     static_assert(fields_of<statemachine::Machine::LockView> == 8);
     static_assert(fields_of<Holder> == 7);
     json.open('{').text("name", view.lock.name).flag("held", is_held(view));
@@ -152,7 +152,7 @@ void write_delay(JsonWriter& json, const statemachine::Lock& lock, const LockVie
     json.close('}');
 }
 
-Response explained(const LockView& view, const Leases& leases) {
+Response explained(const LockView& view, const core::Leases& leases) {
     static_assert(fields_of<statemachine::Lock> == 6);
     static_assert(fields_of<statemachine::Waiter> == 14);
     JsonWriter json;
@@ -233,7 +233,7 @@ void show_lock(const CallPtr& call) {
         [](const LockView& view) {
             return holders_of({&view, 1});
         },
-        [](const Call&, const LockView& view, const Leases& leases) {
+        [](const Call&, const LockView& view, const core::Leases& leases) {
             return explained(view, leases);
         });
 }
@@ -264,7 +264,7 @@ LockList take_locks(const Machine& state, const Call& call, const std::string& p
     return list;
 }
 
-Response locks_listed(const Call& call, const LockList& list, const Leases& leases,
+Response locks_listed(const Call& call, const LockList& list, const core::Leases& leases,
                       std::size_t limit) {
     const auto& views = list.views;
     JsonWriter json;
@@ -322,7 +322,7 @@ void list_locks(const CallPtr& call) {
                 return holders_of(
                     std::span(taken.views).first(std::min(limit, taken.views.size())));
             },
-            [limit](const Call& back, const LockList& taken, const Leases& leases) {
+            [limit](const Call& back, const LockList& taken, const core::Leases& leases) {
                 return locks_listed(back, taken, leases, limit);
             });
     };

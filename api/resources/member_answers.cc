@@ -2,10 +2,10 @@
 #include <algorithm>
 #include <chrono>
 
-#include "core/membership/member_plan.h"
 #include "api/resources/resources.h"
 #include "base/complete.h"
 #include "base/hex.h"
+#include "core/membership/member_plan.h"
 
 namespace gavel::api {
 namespace {
@@ -16,14 +16,15 @@ using statemachine::MembersChanged;
 
 constexpr std::chrono::milliseconds settle_interval{10};
 
-void write_members(JsonWriter& json, const Status& status) {
+void write_members(JsonWriter& json, const core::Status& status) {
     static_assert(fields_of<Member> == 6);
     json.key("members").open('[');
     for (const Member& member : status.epochs.back().members) {
         json.open('{').number("member_id", member.id).text("name", member.name);
-        json.text("peer_address", address_now(status, member)).text("role", to_string(member.role));
+        json.text("peer_address", core::address_now(status, member))
+            .text("role", to_string(member.role));
         json.flag("wants_vote", member.wants_vote);
-        if (member.peer_address != address_now(status, member)) {
+        if (member.peer_address != core::address_now(status, member)) {
             json.text("recorded_address", member.peer_address);
         }
         json.close('}');
@@ -32,7 +33,8 @@ void write_members(JsonWriter& json, const Status& status) {
 }
 
 // All that a newcomer needs in order to come.
-Response added(const Call& call, const Status& status, const MembersChanged& changed, bool joins) {
+Response added(const Call& call, const core::Status& status, const MembersChanged& changed,
+               bool joins) {
     const auto& members = status.epochs.back().members;
     static_assert(fields_of<MembersChanged> == 3);
     const MemberNumber id = changed.added.at(0);
@@ -65,11 +67,12 @@ Response added(const Call& call, const Status& status, const MembersChanged& cha
     return response;
 }
 
-bool is_settled(const Status& status, statemachine::Revision first_slot) {
+bool is_settled(const core::Status& status, statemachine::Revision first_slot) {
     return status.settled + 1 >= first_slot;
 }
 
-void write_who_is_awaited(JsonWriter& json, const Status& status, const MembersChanged& changed) {
+void write_who_is_awaited(JsonWriter& json, const core::Status& status,
+                          const MembersChanged& changed) {
     json.key("still_needed").open('[');
     for (const auto& removed : status.removed) {
         if (is_settled(status, removed.first_slot)) continue;
@@ -77,7 +80,7 @@ void write_who_is_awaited(JsonWriter& json, const Status& status, const MembersC
     }
     json.close(']').key("behind").open('[');
     for (const Member& member : status.epochs.back().members) {
-        const bool has_it = std::ranges::any_of(status.members, [&](const MemberView& view) {
+        const bool has_it = std::ranges::any_of(status.members, [&](const core::MemberView& view) {
             return view.member.id == member.id && view.durable + 1 >= changed.first_slot;
         });
         if (has_it || member.role != statemachine::Role::voter) continue;
@@ -86,7 +89,7 @@ void write_who_is_awaited(JsonWriter& json, const Status& status, const MembersC
     json.close(']');
 }
 
-Response members_changed(const Status& status, const MembersChanged& changed) {
+Response members_changed(const core::Status& status, const MembersChanged& changed) {
     const bool governs = is_settled(status, changed.first_slot);
     JsonWriter json;
     json.open('{').number("epoch", changed.epoch).number("from_slot", changed.first_slot);
@@ -99,7 +102,7 @@ Response members_changed(const Status& status, const MembersChanged& changed) {
 }  // namespace
 
 void answer_added(const CallPtr& call, const MembersChanged& changed, bool joins) {
-    with_status(call, [changed, joins](const Call& back, const Status& status) {
+    with_status(call, [changed, joins](const Call& back, const core::Status& status) {
         return added(back, status, changed, joins);
     });
 }
@@ -107,8 +110,8 @@ void answer_added(const CallPtr& call, const MembersChanged& changed, bool joins
 // What the old set chose stands with its quorum alone, until a majority of the new set has it.
 void answer_once_settled(const CallPtr& call, const MembersChanged& changed,
                          std::chrono::steady_clock::time_point since,
-                         std::optional<Failure> instead) {
-    look_at_status(call, [=](const CallPtr& back, const Status& status) {
+                         std::optional<core::Failure> instead) {
+    look_at_status(call, [=](const CallPtr& back, const core::Status& status) {
         const bool settled = is_settled(status, changed.first_slot);
         if (settled && instead) return respond(back, to_problem(*instead, false));
         const bool is_late =

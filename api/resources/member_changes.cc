@@ -2,13 +2,13 @@
 
 #include "api/durations.h"
 #include "api/json/json.h"
-#include "core/membership/member_plan.h"
 #include "api/names.h"
 #include "api/numbers.h"
 #include "api/resources/resources.h"
 #include "base/address.h"
 #include "base/complete.h"
 #include "base/hex.h"
+#include "core/membership/member_plan.h"
 #include "statemachine/limits.h"
 
 namespace gavel::api {
@@ -92,7 +92,7 @@ std::optional<Problem> read_newcomer_field(const JsonField& field, statemachine:
     return std::nullopt;
 }
 
-Result<MemberWish, Problem> parse_newcomer(const Call& call) {
+Result<core::MemberWish, Problem> parse_newcomer(const Call& call) {
     const auto fields = parse_json_object(call.request.body);
     if (!fields) return Problem{ProblemCode::malformed_body, "the body " + fields.error().why};
     statemachine::AddMember add;
@@ -111,10 +111,11 @@ Result<MemberWish, Problem> parse_newcomer(const Call& call) {
             return Problem{ProblemCode::bad_header, "Gavel-Levels must be a range such as 1-2"};
         add.newest_level = *newest;
     }
-    return MemberWish(std::move(add));
+    return core::MemberWish(std::move(add));
 }
 
-Result<MemberWish, Problem> parse_update(const Call& call, statemachine::MemberNumber member) {
+Result<core::MemberWish, Problem> parse_update(const Call& call,
+                                               statemachine::MemberNumber member) {
     static_assert(fields_of<statemachine::SetAddress> == 2);
     const auto fields = parse_json_object(call.request.body);
     if (!fields) return Problem{ProblemCode::malformed_body, "the body " + fields.error().why};
@@ -131,7 +132,7 @@ Result<MemberWish, Problem> parse_update(const Call& call, statemachine::MemberN
         return bad_field(field.name,
                          "must be an address that other members can connect to, not a wildcard");
     }
-    return MemberWish(statemachine::SetAddress{member, field.text});
+    return core::MemberWish(statemachine::SetAddress{member, field.text});
 }
 
 std::string_view trimmed(std::string_view text) {
@@ -141,12 +142,12 @@ std::string_view trimmed(std::string_view text) {
     return text.substr(0, text.find_last_not_of(blanks) + 1);
 }
 
-Result<MemberWish, Problem> parse_voters(const JsonField& field) {
+Result<core::MemberWish, Problem> parse_voters(const JsonField& field) {
     if (field.kind != JsonField::Kind::array) return bad_field("voters", "must be an array");
     // Valid JSON within brackets, which is a list of numbers or holds something that is none.
     std::string_view rest = trimmed(field.raw.substr(1, field.raw.size() - 2));
     if (rest.empty()) return bad_field("voters", "must not be empty");
-    ReplaceVoters wish;
+    core::ReplaceVoters wish;
     for (bool more = true; more;) {
         const auto comma = rest.find(',');
         const auto id = parse_member_id(trimmed(rest.substr(0, comma)));
@@ -162,10 +163,10 @@ Result<MemberWish, Problem> parse_voters(const JsonField& field) {
         }
         wish.voters.push_back(*id);
     }
-    return MemberWish(std::move(wish));
+    return core::MemberWish(std::move(wish));
 }
 
-Result<MemberWish, Problem> parse_replacement(const Call& call) {
+Result<core::MemberWish, Problem> parse_replacement(const Call& call) {
     const auto fields = parse_json_object(call.request.body);
     if (!fields) return Problem{ProblemCode::malformed_body, "the body " + fields.error().why};
     for (const auto& field : *fields) {
@@ -179,7 +180,7 @@ Result<MemberWish, Problem> parse_replacement(const Call& call) {
 
 // What is answered.
 
-void write_planned(JsonWriter& json, std::string_view name, const Voters& voters) {
+void write_planned(JsonWriter& json, std::string_view name, const core::Voters& voters) {
     json.key(name).open('{').key("voters").open('[');
     for (const auto id : voters.ids) json.number(id);
     json.close(']').number("quorum", voters.quorum());
@@ -187,7 +188,7 @@ void write_planned(JsonWriter& json, std::string_view name, const Voters& voters
     json.close('}');
 }
 
-void write_planned(JsonWriter& json, const PlannedMember& planned) {
+void write_planned(JsonWriter& json, const core::PlannedMember& planned) {
     static_assert(fields_of<statemachine::Member> == 6);
     json.open('{').key("member_id");
     if (planned.member.id != 0) {
@@ -213,7 +214,7 @@ void write_planned(JsonWriter& json, const PlannedMember& planned) {
     json.close('}');
 }
 
-std::string plan_json(const MemberPlan& plan, std::uint64_t newest) {
+std::string plan_json(const core::MemberPlan& plan, std::uint64_t newest) {
     JsonWriter json;
     json.open('{').text("verdict", to_string(plan.verdict)).number("based_on", newest);
     json.number("epoch", plan.epoch).number("from_slot", plan.from_slot);
@@ -231,11 +232,11 @@ std::string plan_json(const MemberPlan& plan, std::uint64_t newest) {
     return json.close(']').close('}').take();
 }
 
-Problem unsafe(const MemberPlan& plan, std::uint64_t newest) {
+Problem unsafe(const core::MemberPlan& plan, std::uint64_t newest) {
     Problem problem{plan.has("not-caught-up") ? ProblemCode::not_caught_up
                                               : ProblemCode::unsafe_change};
     for (const auto& reason : plan.reasons) {
-        if (reason.level != PlanReason::Level::unsafe) continue;
+        if (reason.level != core::PlanReason::Level::unsafe) continue;
         problem.detail += (problem.detail.empty() ? "" : "; ") + reason.detail;
     }
     problem.members = ",\"plan\":" + plan_json(plan, newest);
@@ -245,24 +246,24 @@ Problem unsafe(const MemberPlan& plan, std::uint64_t newest) {
 // The way of a change.
 
 // The newest epoch, if a wish other than an addition is fulfilled in it.
-std::optional<MembersChanged> fulfilled_in(const Status& status, const MemberWish& wish,
+std::optional<MembersChanged> fulfilled_in(const core::Status& status, const core::MemberWish& wish,
                                            const Terms& terms) {
     if (status.lacks_state || std::holds_alternative<statemachine::AddMember>(wish))
         return std::nullopt;
-    const MemberPlan plan = plan_members(status, wish, terms.epoch);
+    const core::MemberPlan plan = core::plan_members(status, wish, terms.epoch);
     if (!plan.has("nothing-to-do")) return std::nullopt;
     return MembersChanged{.epoch = plan.epoch, .first_slot = plan.from_slot};
 }
 
 // Looks when this member knows what was decided before the call. Nobody can confirm that while new
 // voters cannot go on. Whoever repeats the change just then must hear again who is still needed.
-void look_at_members_again(const CallPtr& call, const MemberWish& wish, const Terms& terms,
+void look_at_members_again(const CallPtr& call, const core::MemberWish& wish, const Terms& terms,
                            StatusThen then) {
-    const ReadOptions now{
+    const core::ReadOptions now{
         .stale = false, .min_revision = 0, .timeout = call->services.options.request_timeout};
     const auto unconfirmed = [wish, terms, since = std::chrono::steady_clock::now()](
-                                 const CallPtr& back, Failure failure) {
-        look_at_status(back, [=](const CallPtr& again, const Status& status) {
+                                 const CallPtr& back, core::Failure failure) {
+        look_at_status(back, [=](const CallPtr& again, const core::Status& status) {
             const auto changed = fulfilled_in(status, wish, terms);
             const bool is_stuck = changed && status.applied < changed->first_slot &&
                                   status.settled + 1 < changed->first_slot;
@@ -282,10 +283,11 @@ void look_at_members_again(const CallPtr& call, const MemberWish& wish, const Te
 }
 
 // What came between may be an earlier try of the same change.
-void answer_overtaken(const CallPtr& call, const MemberWish& wish, const Executed& executed) {
-    look_at_status(call, [wish, executed](const CallPtr& back, const Status& status) {
+void answer_overtaken(const CallPtr& call, const core::MemberWish& wish,
+                      const core::Executed& executed) {
+    look_at_status(call, [wish, executed](const CallPtr& back, const core::Status& status) {
         if (const auto* add = std::get_if<statemachine::AddMember>(&wish)) {
-            const MemberPlan plan = plan_members(status, wish);
+            const core::MemberPlan plan = core::plan_members(status, wish);
             if (plan.has("nothing-to-do"))
                 return answer_added(back, std::get<MembersChanged>(plan.expected),
                                     add->incarnation != 0);
@@ -296,7 +298,7 @@ void answer_overtaken(const CallPtr& call, const MemberWish& wish, const Execute
     });
 }
 
-void show_plan(const CallPtr& call, const Status& status, const MemberPlan& plan) {
+void show_plan(const CallPtr& call, const core::Status& status, const core::MemberPlan& plan) {
     if (status.lacks_state) return respond(call, lack_of_state());
     if (std::holds_alternative<statemachine::EpochMismatch>(plan.expected)) {
         return respond(call, to_problem(plan.expected));
@@ -307,7 +309,7 @@ void show_plan(const CallPtr& call, const Status& status, const MemberPlan& plan
 // What came between the plan of an addition and its command, if that alone had it refused. Another
 // try gets another plan, unless a key keeps this outcome.
 std::optional<std::string> what_overtook(const Call& call, const statemachine::AddMember& add,
-                                         const Terms& terms, const Executed& executed) {
+                                         const Terms& terms, const core::Executed& executed) {
     using Reason = statemachine::MembersRefused::Reason;
     if (call.request.header("idempotency-key") != nullptr) return std::nullopt;
     const auto* refused = std::get_if<statemachine::MembersRefused>(&executed.outcome);
@@ -326,10 +328,10 @@ std::optional<std::string> what_overtook(const Call& call, const statemachine::A
     return std::nullopt;
 }
 
-std::optional<Problem> check_level(const Status& status, const MemberWish& wish) {
+std::optional<Problem> check_level(const core::Status& status, const core::MemberWish& wish) {
     if (std::holds_alternative<statemachine::SetAddress>(wish) && !status.lacks_state &&
         status.format_level == statemachine::first_level) {
-        return to_problem(Failure{Failure::Kind::needs_level}, false);
+        return to_problem(core::Failure{core::Failure::Kind::needs_level}, false);
     }
     // A rise has begun. The state would still take an older program, which would hold it up.
     const auto* add = std::get_if<statemachine::AddMember>(&wish);
@@ -343,7 +345,7 @@ std::optional<Problem> check_level(const Status& status, const MemberWish& wish)
 
 // The plan may name the record of the member that is in the way. That record can be free when the
 // command executes, and nobody has asked for it.
-bool is_refused_by_another_address(const MemberWish& wish, const MemberPlan& plan) {
+bool is_refused_by_another_address(const core::MemberWish& wish, const core::MemberPlan& plan) {
     const auto address_of = [](const auto& change) -> std::string_view {
         if constexpr (requires { change.peer_address; }) return change.peer_address;
         return {};
@@ -363,15 +365,15 @@ statemachine::ChangeMembers signed_by(const Call& call, statemachine::ChangeMemb
     return command;
 }
 
-void carry_out(const CallPtr& call, const Status& status, const MemberWish& wish,
+void carry_out(const CallPtr& call, const core::Status& status, const core::MemberWish& wish,
                const Terms& terms) {
-    const MemberPlan plan = plan_members(status, wish, terms.epoch);
+    const core::MemberPlan plan = core::plan_members(status, wish, terms.epoch);
     const auto newest = status.epochs.back().number;
     // An epoch that was: the state machine says so, or knows the Idempotency-Key. One that is not
     // known here was not looked at, either.
     if (plan.command.based_on > newest) return respond(call, to_problem(plan.expected));
     const auto finish = [wish, terms, planned = plan.expected](const CallPtr& back,
-                                                               const Executed& executed) {
+                                                               const core::Executed& executed) {
         const auto* add = std::get_if<statemachine::AddMember>(&wish);
         const bool is_unforeseen = add != nullptr && executed.outcome != planned;
         if (const auto what =
@@ -386,7 +388,7 @@ void carry_out(const CallPtr& call, const Status& status, const MemberWish& wish
         if (add != nullptr) return answer_added(back, *changed, add->incarnation != 0);
         answer_once_settled(back, *changed);
     };
-    if (plan.verdict == MemberPlan::Verdict::unsafe && !terms.force) {
+    if (plan.verdict == core::MemberPlan::Verdict::unsafe && !terms.force) {
         return answer_if_repeated(call, finish, [plan, newest](const CallPtr& back) {
             respond(back, unsafe(plan, newest));
         });
@@ -411,7 +413,8 @@ bool prefers_registered_role(const Call& call) {
 }
 
 // A newcomer that was told no role asks for no vote. One that its registration promises stays.
-MemberWish with_registered_role(const Call& call, const Status& status, MemberWish wish) {
+core::MemberWish with_registered_role(const Call& call, const core::Status& status,
+                                      core::MemberWish wish) {
     auto* add = std::get_if<statemachine::AddMember>(&wish);
     if (add == nullptr || add->incarnation == 0 || status.epochs.empty() ||
         !prefers_registered_role(call))
@@ -423,15 +426,15 @@ MemberWish with_registered_role(const Call& call, const Status& status, MemberWi
 }
 
 // Just after a start, a link that is broken looks like one that is about to come up.
-void await_verdict(const CallPtr& call, const Status& status, const MemberWish& wish,
+void await_verdict(const CallPtr& call, const core::Status& status, const core::MemberWish& wish,
                    const Terms& terms, std::chrono::steady_clock::time_point until) {
-    const MemberPlan plan = plan_members(status, wish, terms.epoch);
+    const core::MemberPlan plan = core::plan_members(status, wish, terms.epoch);
     const bool waits = plan.is_in_doubt && !terms.force && !status.is_stopping &&
                        std::chrono::steady_clock::now() < until;
     if (!waits && terms.dry_run) return show_plan(call, status, plan);
     if (!waits) return carry_out(call, status, wish, terms);
     const auto epoch = status.epochs.back().number;
-    const auto judge = [=](const CallPtr& back, const Status& newer) {
+    const auto judge = [=](const CallPtr& back, const core::Status& newer) {
         // The wish was about the members of its time. An earlier try may have fulfilled it.
         Terms now = terms;
         if (newer.epochs.back().number != epoch && !terms.dry_run &&
@@ -445,14 +448,14 @@ void await_verdict(const CallPtr& call, const Status& status, const MemberWish& 
         });
 }
 
-void change(const CallPtr& call, const Result<MemberWish, Problem>& parsed) {
+void change(const CallPtr& call, const Result<core::MemberWish, Problem>& parsed) {
     if (!parsed) return respond(call, parsed.error());
     const auto terms = terms_of(*call);
     if (!terms) return respond(call, terms.error());
     if (const auto problem = bad_idempotency_key(*call)) return respond(call, *problem);
     const auto go_on = [asked = *parsed, terms = *terms](const CallPtr& back,
-                                                         const Status& status) {
-        const MemberWish wish = with_registered_role(*back, status, asked);
+                                                         const core::Status& status) {
+        const core::MemberWish wish = with_registered_role(*back, status, asked);
         if (const auto problem = check_level(status, wish)) return respond(back, *problem);
         const auto patience = std::min(doubt_lasts, back->services.options.request_timeout);
         await_verdict(back, status, wish, terms, std::chrono::steady_clock::now() + patience);
@@ -464,7 +467,7 @@ void change(const CallPtr& call, const Result<MemberWish, Problem>& parsed) {
 void set_role(const CallPtr& call, Role role) {
     static_assert(fields_of<statemachine::SetRole> == 2);
     const auto id = member_of(call);
-    if (id) change(call, MemberWish(statemachine::SetRole{*id, role}));
+    if (id) change(call, core::MemberWish(statemachine::SetRole{*id, role}));
 }
 
 }  // namespace
@@ -496,7 +499,7 @@ void update_member(const CallPtr& call) {
 void remove_member(const CallPtr& call) {
     static_assert(fields_of<statemachine::RemoveMember> == 1);
     const auto id = member_of(call);
-    if (id) change(call, MemberWish(statemachine::RemoveMember{*id}));
+    if (id) change(call, core::MemberWish(statemachine::RemoveMember{*id}));
 }
 
 }  // namespace gavel::api

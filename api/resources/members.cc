@@ -33,7 +33,7 @@ void write_text_or_null(JsonWriter& json, std::string_view name, const std::stri
     }
 }
 
-void write_member_view(JsonWriter& json, const MemberView& view, const Status& status) {
+void write_member_view(JsonWriter& json, const core::MemberView& view, const core::Status& status) {
     static_assert(fields_of<Member> == 6);
     // What it is now, and what it will be.
     const auto& epochs = status.epochs;
@@ -90,7 +90,7 @@ void write_pending(JsonWriter& json, const std::vector<Epoch>& epochs) {
     json.close(']');
 }
 
-Response members(const Status& status) {
+Response members(const core::Status& status) {
     JsonWriter json;
     json.open('{').number("epoch", status.epoch).number("alpha", status.alpha);
     json.number("member_id", status.member_id);
@@ -123,7 +123,7 @@ Problem lack_of_state() {
 }
 
 void list_members(const CallPtr& call) {
-    with_status(call, [](const Call& back, const Status& status) {
+    with_status(call, [](const Call& back, const core::Status& status) {
         return status.lacks_state ? problem_response(back, lack_of_state()) : members(status);
     });
 }
@@ -131,10 +131,10 @@ void list_members(const CallPtr& call) {
 void get_member(const CallPtr& call) {
     const auto id = member_of(call);
     if (!id) return;
-    with_status(call, [id = *id](const Call& back, const Status& status) {
+    with_status(call, [id = *id](const Call& back, const core::Status& status) {
         if (status.lacks_state) return problem_response(back, lack_of_state());
-        const auto view = std::ranges::find(status.members, id,
-                                            [](const MemberView& each) { return each.member.id; });
+        const auto view = std::ranges::find(
+            status.members, id, [](const core::MemberView& each) { return each.member.id; });
         if (view == status.members.end()) {
             return problem_response(
                 back, {ProblemCode::member_not_found, "there is no member " + std::to_string(id)});

@@ -107,7 +107,7 @@ Result<QuotaBounds, Problem> parse_bounds(const Call& call, bool of_everything) 
     return bounds;
 }
 
-Response was_set(const Call& call, const Executed& executed) {
+Response was_set(const Call& call, const core::Executed& executed) {
     if (std::holds_alternative<statemachine::RuleNotFound>(executed.outcome)) {
         return problem_response(
             call, refusal(call, executed,

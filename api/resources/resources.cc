@@ -109,7 +109,8 @@ void answer_write_in_turn(const CallPtr& call, std::size_t bytes, std::function<
         if (call->services.answers.has_room_for(bytes)) return call->respond(make());
         if (std::chrono::steady_clock::now() >= late) {
             const bool has_key = call->request.header("idempotency-key") != nullptr;
-            return respond(call, to_problem(Failure{Failure::Kind::outcome_unknown}, has_key));
+            return respond(
+                call, to_problem(core::Failure{core::Failure::Kind::outcome_unknown}, has_key));
         }
         const auto timer = std::make_shared<Timer>();  // Its own task keeps it.
         *timer = call->services.mailbox.after(
@@ -119,25 +120,26 @@ void answer_write_in_turn(const CallPtr& call, std::size_t bytes, std::function<
 }
 
 void with_leases(const CallPtr& call, std::vector<statemachine::SessionId> sessions,
-                 std::function<void(const Leases& leases)> then) {
+                 std::function<void(const core::Leases& leases)> then) {
     if (sessions.empty()) return then({});
-    auto done = [call, then = std::move(then)](Leases leases) {
+    auto done = [call, then = std::move(then)](core::Leases leases) {
         call->services.mailbox.post([then, leases = std::move(leases)] { then(leases); });
     };
     call->services.gateway.leases(std::move(sessions), call->services.options.lease_patience,
                                   std::move(done));
 }
 
-void write_expires_in(JsonWriter& json, const Leases& leases, statemachine::SessionId session) {
+void write_expires_in(JsonWriter& json, const core::Leases& leases,
+                      statemachine::SessionId session) {
     const auto lease = leases.find(session);
     if (lease != leases.end()) json.text("expires_in", format_duration(lease->second));
 }
 
-Problem refusal(const Call& call, const Executed& executed) {
+Problem refusal(const Call& call, const core::Executed& executed) {
     return refusal(call, executed, to_problem(executed.outcome));
 }
 
-Problem refusal(const Call& call, const Executed& executed, Problem problem) {
+Problem refusal(const Call& call, const core::Executed& executed, Problem problem) {
     problem = discreet(call, executed.outcome, std::move(problem));
     // Without a key a command is executed again only on its way: the client has asked once.
     const bool is_kept = executed.repeated && call.request.header("idempotency-key") != nullptr;
@@ -183,8 +185,8 @@ Result<std::chrono::milliseconds, Problem> duration_field(const JsonField& field
     return *duration;
 }
 
-Result<ReadOptions, Problem> read_options(const Call& call) {
-    ReadOptions options;
+Result<core::ReadOptions, Problem> read_options(const Call& call) {
+    core::ReadOptions options;
     options.timeout = call.services.options.request_timeout;
     if (call.parameters.empty()) return options;
     if (const auto* consistency = call.parameters.find("consistency")) {
@@ -233,21 +235,23 @@ Result<Page, Problem> page(const Call& call) {
     return page;
 }
 
-void reach(const CallPtr& call, ReadOptions options, statemachine::Revision cursor,
-           std::function<void(const CallPtr& call, const ReadOptions& options)> then) {
+void reach(const CallPtr& call, core::ReadOptions options, statemachine::Revision cursor,
+           std::function<void(const CallPtr& call, const core::ReadOptions& options)> then) {
     options.min_revision = std::max(options.min_revision, cursor);
     if (cursor <= call->services.gateway.applied()) return then(call, options);
     // The page before may be of a member that is ahead of this one. None was ever ahead of what a
     // confirmed read sees.
     query(
-        call, ReadOptions{.timeout = options.timeout},
+        call, core::ReadOptions{.timeout = options.timeout},
         [](const statemachine::Machine& state) { return state.applied(); },
         [options, cursor, then = std::move(then)](const CallPtr& back, std::uint64_t newest,
                                                   std::uint64_t) {
             if (newest < cursor) return respond(back, foreign_cursor());
             then(back, options);
         },
-        [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, false)); });
+        [](const CallPtr& back, core::Failure failure) {
+            respond(back, to_problem(failure, false));
+        });
 }
 
 Result<Page, Problem> page_of_names(const Call& call, std::string_view prefix) {

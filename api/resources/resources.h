@@ -62,7 +62,7 @@ void remove_quota(const CallPtr& call);
 // watch.cc
 void watch(const CallPtr& call);
 void stream_events(const CallPtr& call);
-void wait_for_key(const CallPtr& call, ReadOptions options, std::chrono::milliseconds wait);
+void wait_for_key(const CallPtr& call, core::ReadOptions options, std::chrono::milliseconds wait);
 
 // pulse.cc, latest_changes.cc
 void get_pulse(const CallPtr& call);
@@ -81,7 +81,7 @@ void answer_once_settled(const CallPtr& call, const statemachine::MembersChanged
 // The same within the time of a call that came `since`. `instead` takes the place of the success.
 void answer_once_settled(const CallPtr& call, const statemachine::MembersChanged& changed,
                          std::chrono::steady_clock::time_point since,
-                         std::optional<Failure> instead);
+                         std::optional<core::Failure> instead);
 // member_changes.cc
 void add_member(const CallPtr& call);
 void replace_voters(const CallPtr& call);
@@ -140,14 +140,14 @@ std::optional<Problem> bad_idempotency_key(const Call& call);
 // Executes the command, with the call's Idempotency-Key; failures are answered here, and so are
 // values that do not fit their schema. `finish` answers for every other outcome, on the HTTP
 // thread.
-using Finish = std::function<void(const CallPtr& call, const Executed& executed)>;
+using Finish = std::function<void(const CallPtr& call, const core::Executed& executed)>;
 void execute(const CallPtr& call, statemachine::Command command, Finish finish);
 // A further command of a call whose first one was executed: without its Idempotency-Key, which is
 // that one's. Its failure is not the call's, and is left to `finish`, too.
-using FinishFurther = std::function<void(const CallPtr& call, const SubmitResult& result)>;
+using FinishFurther = std::function<void(const CallPtr& call, const core::SubmitResult& result)>;
 void execute_further(const CallPtr& call, statemachine::Command command, FinishFurther finish);
 // The same with an answer that is at hand once the outcome is.
-using Render = Response (*)(const Call& call, const Executed& executed);
+using Render = Response (*)(const Call& call, const core::Executed& executed);
 Finish finish_by(Render render);
 void execute(const CallPtr& call, statemachine::Command command, Render render);
 
@@ -158,7 +158,8 @@ void answer_if_repeated(const CallPtr& call, Finish finish,
                         std::function<void(const CallPtr&)> go_on);
 
 // `expires_in`, when it is known of this session.
-void write_expires_in(JsonWriter& json, const Leases& leases, statemachine::SessionId session);
+void write_expires_in(JsonWriter& json, const core::Leases& leases,
+                      statemachine::SessionId session);
 
 // Who changes something and why, as the header fields Gavel-Author and Gavel-Reason say: nobody
 // has checked it.
@@ -170,9 +171,9 @@ Result<Note, Problem> note_of(const Call& call);
 
 // Why a command did not do what was asked, or what it did is over. Of a first try, whose answer is
 // kept under the call's Idempotency-Key, the problem says so: the same request gets no other one.
-Problem refusal(const Call& call, const Executed& executed);
+Problem refusal(const Call& call, const core::Executed& executed);
 // The same of an outcome that the resource has its own words for.
-Problem refusal(const Call& call, const Executed& executed, Problem problem);
+Problem refusal(const Call& call, const core::Executed& executed, Problem problem);
 
 // Of a schema or a quota: the call has "If-Match: *", and the level lets the command say so.
 bool only_replaces(const Call& call);
@@ -188,7 +189,7 @@ Result<std::chrono::milliseconds, Problem> duration_field(const JsonField& field
                                                           std::chrono::milliseconds most);
 
 // The consistency, min_revision and timeout that the call's parameters ask for.
-Result<ReadOptions, Problem> read_options(const Call& call);
+Result<core::ReadOptions, Problem> read_options(const Call& call);
 
 // Answers a read with what `make` makes of about so many bytes. A large answer is made in its turn,
 // and refused when it finds no room or its turn comes too late.
@@ -220,14 +221,15 @@ bool is_refused_by(const statemachine::Machine& state, const CallPtr& call);
 // `refused` is called instead, also there, when the state could not be read. `then` may start a
 // watch: exactly the changes above the slot that the query ran at come after it.
 template <class Take, class Then, class Refused>
-void query(const CallPtr& call, ReadOptions options, Take take, Then then, Refused refused) {
+void query(const CallPtr& call, core::ReadOptions options, Take take, Then then, Refused refused) {
     call->services.gateway.read(
         options, [call, take, then, refused](const statemachine::Machine* state,
-                                             std::optional<Failure> failure) {
+                                             std::optional<core::Failure> failure) {
             auto& mailbox = call->services.mailbox;
             if (state == nullptr) {
-                mailbox.post(
-                    [call, refused, why = failure.value_or(Failure{})] { refused(call, why); });
+                mailbox.post([call, refused, why = failure.value_or(core::Failure{})] {
+                    refused(call, why);
+                });
                 return;
             }
             if (is_refused_by(*state, call)) return;
@@ -240,14 +242,14 @@ void query(const CallPtr& call, ReadOptions options, Take take, Then then, Refus
 
 // Reads, and answers with what `render` makes of it.
 template <class Take, class Render>
-void read(const CallPtr& call, ReadOptions options, Take take, Render render) {
+void read(const CallPtr& call, core::ReadOptions options, Take take, Render render) {
     // The core thread would have to fetch the pass from another processor's cache.
     auto passed = book_without_objection(call->pass);
-    auto ask = [call, take, render, passed = std::move(passed)](const statemachine::Machine* state,
-                                                                std::optional<Failure> failure) {
+    auto ask = [call, take, render, passed = std::move(passed)](
+                   const statemachine::Machine* state, std::optional<core::Failure> failure) {
         auto& mailbox = call->services.mailbox;
         if (state == nullptr) {
-            mailbox.post([call, why = failure.value_or(Failure{})] {
+            mailbox.post([call, why = failure.value_or(core::Failure{})] {
                 respond(call, to_problem(why, false));
             });
             return;
@@ -274,7 +276,7 @@ void read(const CallPtr& call, Take take, Render render) {
 // The same, and `render` is also told the leases of the sessions that `sessions_of` finds in what
 // was read: by the leader, after the read. A stale read asks nobody, and is told none.
 void with_leases(const CallPtr& call, std::vector<statemachine::SessionId> sessions,
-                 std::function<void(const Leases& leases)> then);
+                 std::function<void(const core::Leases& leases)> then);
 template <class Take, class SessionsOf, class Render>
 void read_with_leases(const CallPtr& call, Take take, SessionsOf sessions_of, Render render) {
     const auto options = read_options(*call);
@@ -284,20 +286,24 @@ void read_with_leases(const CallPtr& call, Take take, SessionsOf sessions_of, Re
         [sessions_of, render, stale = options->stale](const CallPtr& back, const auto& taken,
                                                       std::uint64_t) {
             auto sessions = stale ? std::vector<statemachine::SessionId>() : sessions_of(taken);
-            with_leases(back, std::move(sessions), [back, render, taken](const Leases& leases) {
-                answer_in_turn(back, bytes_to_tell(taken), [back, render, taken, leases] {
-                    return render(*back, taken, leases);
+            with_leases(
+                back, std::move(sessions), [back, render, taken](const core::Leases& leases) {
+                    answer_in_turn(back, bytes_to_tell(taken), [back, render, taken, leases] {
+                        return render(*back, taken, leases);
+                    });
                 });
-            });
         },
-        [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, false)); });
+        [](const CallPtr& back, core::Failure failure) {
+            respond(back, to_problem(failure, false));
+        });
 }
 
 // Calls `then` with the member's status, on the HTTP thread.
-using StatusThen = std::function<void(const CallPtr& call, const Status& status)>;
+using StatusThen = std::function<void(const CallPtr& call, const core::Status& status)>;
 void look_at_status(const CallPtr& call, StatusThen then);
 // Answers with what `render` makes of the member's status.
-void with_status(const CallPtr& call, std::function<Response(const Call&, const Status&)> render);
+void with_status(const CallPtr& call,
+                 std::function<Response(const Call&, const core::Status&)> render);
 
 // What one page or long poll answers with, about: the rest is had by asking again. Larger answers,
 // to many clients at once, would take a member's memory and hold up everybody else. Counted as it
@@ -316,8 +322,8 @@ std::string place_of_name(std::string name);
 Problem foreign_cursor();
 // What the page behind a cursor that names a revision is read with: `then` is called once that is
 // reached here, at once where it is. One that is yet to come is no cursor that was given out.
-void reach(const CallPtr& call, ReadOptions options, statemachine::Revision cursor,
-           std::function<void(const CallPtr& call, const ReadOptions& options)> then);
+void reach(const CallPtr& call, core::ReadOptions options, statemachine::Revision cursor,
+           std::function<void(const CallPtr& call, const core::ReadOptions& options)> then);
 // The same for a list whose pages are all read as of one revision: its cursors begin with that.
 struct PageAt {
     std::size_t limit{};

@@ -138,7 +138,7 @@ statemachine::Needs needs_at(statemachine::FormatLevel level, const RollBack& co
 
 void plan(const CallPtr& call, const RollBack& command, statemachine::FormatLevel judged_at) {
     if (command.if_as_at && call->services.gateway.level() < statemachine::signature_level)
-        return respond(call, to_problem(Failure{Failure::Kind::needs_level}, false));
+        return respond(call, to_problem(core::Failure{core::Failure::Kind::needs_level}, false));
     auto options = read_options(*call);
     if (!options) return respond(call, options.error());
     options->large = true;
@@ -169,13 +169,16 @@ void plan(const CallPtr& call, const RollBack& command, statemachine::FormatLeve
                                      [planned] { return foreseen(*planned); });
                   });
         },
-        [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, false)); });
+        [](const CallPtr& back, core::Failure failure) {
+            respond(back, to_problem(failure, false));
+        });
 }
 
 void carry_out_roll_back(const CallPtr& call, const RollBack& command) {
     const Revision to = command.to;
     execute(call, command,
-            [to, latest = latest_named_by(command)](const CallPtr& back, const Executed& executed) {
+            [to, latest = latest_named_by(command)](const CallPtr& back,
+                                                    const core::Executed& executed) {
                 const auto* counts = std::get_if<RolledBack>(&executed.outcome);
                 if (counts == nullptr) {
                     auto problem =

@@ -67,7 +67,7 @@ Response schema_shown(const Call& call, const Ptr<Schema>& schema) {
     return response;
 }
 
-Response schema_was_set(const Call& call, const Executed& executed) {
+Response schema_was_set(const Call& call, const core::Executed& executed) {
     if (std::holds_alternative<statemachine::RuleNotFound>(executed.outcome)) {
         return problem_response(call, refusal(call, executed, no_such_schema()));
     }
@@ -199,7 +199,7 @@ void check_further(const CallPtr& call, const CheckPtr& check) {
 }
 
 void read_more(const CallPtr& call, const CheckPtr& check) {
-    ReadOptions options;
+    core::ReadOptions options;
     options.timeout = call->services.options.request_timeout;
     query(
         call, options,
@@ -215,7 +215,9 @@ void read_more(const CallPtr& call, const CheckPtr& check) {
                 if (!back->is_gone()) check_further(back, check);
             });
         },
-        [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, false)); });
+        [](const CallPtr& back, core::Failure failure) {
+            respond(back, to_problem(failure, false));
+        });
 }
 
 }  // namespace

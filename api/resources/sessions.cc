@@ -126,7 +126,7 @@ void write_names(JsonWriter& json, std::string_view field, const std::vector<std
     json.close(']');
 }
 
-void write_session(JsonWriter& json, const SessionView& view, const Leases& leases,
+void write_session(JsonWriter& json, const SessionView& view, const core::Leases& leases,
                    bool listed = false) {
     static_assert(fields_of<Session> == 13);
     const auto& session = *view.session;
@@ -150,7 +150,7 @@ void write_session(JsonWriter& json, const SessionView& view, const Leases& leas
     json.close('}');
 }
 
-Response sessions_listed(const Call& call, const SessionList& list, const Leases& leases,
+Response sessions_listed(const Call& call, const SessionList& list, const core::Leases& leases,
                          std::size_t limit) {
     const auto& views = list.views;
     JsonWriter json;
@@ -224,7 +224,7 @@ Result<statemachine::OpenSession, Problem> parse_open(const Call& call) {
     return command;
 }
 
-Response opened(const SessionView& view, const Leases& leases) {
+Response opened(const SessionView& view, const core::Leases& leases) {
     JsonWriter json;
     write_session(json, view, leases);
     auto response = json_response(201, json.take());
@@ -233,7 +233,7 @@ Response opened(const SessionView& view, const Leases& leases) {
 }
 
 // It was made, and no more is known of it.
-Response opened_once(SessionId id, const Leases& leases) {
+Response opened_once(SessionId id, const core::Leases& leases) {
     JsonWriter json;
     json.open('{').text("id", session_id(id));
     write_expires_in(json, leases, id);
@@ -244,10 +244,10 @@ Response opened_once(SessionId id, const Leases& leases) {
 
 // A session that was just made has its whole time before it; how much is left of it when the
 // request is repeated the leader knows.
-void answer_opened(const CallPtr& call, SessionId id, const Executed& executed) {
-    const ReadOptions here{.stale = true,
-                           .min_revision = executed.revision,
-                           .timeout = call->services.options.request_timeout};
+void answer_opened(const CallPtr& call, SessionId id, const core::Executed& executed) {
+    const core::ReadOptions here{.stale = true,
+                                 .min_revision = executed.revision,
+                                 .timeout = call->services.options.request_timeout};
     query(
         call, here,
         [call, id](const Machine& state) {
@@ -255,7 +255,7 @@ void answer_opened(const CallPtr& call, SessionId id, const Executed& executed) 
         },
         [id, repeated = executed.repeated](const CallPtr& back, const SessionView& found,
                                            std::uint64_t applied) {
-            const auto answer = [back, id, found, applied](const Leases& leases) {
+            const auto answer = [back, id, found, applied](const core::Leases& leases) {
                 auto response =
                     found.session != nullptr ? opened(found, leases) : opened_once(id, leases);
                 response.applied = applied;
@@ -265,7 +265,7 @@ void answer_opened(const CallPtr& call, SessionId id, const Executed& executed) 
             if (repeated) return with_leases(back, {id}, answer);
             answer({{id, milliseconds(found.session->ttl)}});
         },
-        [id](const CallPtr& back, Failure) { back->respond(opened_once(id, {})); });
+        [id](const CallPtr& back, core::Failure) { back->respond(opened_once(id, {})); });
 }
 
 // What a session holds, as far as this member has come.
@@ -286,7 +286,7 @@ std::optional<Holds> holds_of(const Machine& state, const Call& call, SessionId 
 }
 
 // What a keep-alive gives is the whole TTL.
-Response kept(SessionId id, const KeptAlive& kept, const std::optional<Holds>& holds) {
+Response kept(SessionId id, const core::KeptAlive& kept, const std::optional<Holds>& holds) {
     const auto whole = format_duration(kept.expires_in);
     JsonWriter json;
     json.open('{').text("id", session_id(id)).text("ttl", whole).text("expires_in", whole);
@@ -301,14 +301,14 @@ Response kept(SessionId id, const KeptAlive& kept, const std::optional<Holds>& h
 }
 
 // The read is of this member's state: a keep-alive must not wait for a second round.
-void answer_kept(const CallPtr& call, SessionId id, const KeptAlive& answer) {
+void answer_kept(const CallPtr& call, SessionId id, const core::KeptAlive& answer) {
     query(
         call, {.stale = true, .timeout = call->services.options.request_timeout},
         [call, id](const Machine& state) { return holds_of(state, *call, id); },
         [id, answer](const CallPtr& back, const std::optional<Holds>& holds, std::uint64_t) {
             back->respond(kept(id, answer, holds));
         },
-        [id, answer](const CallPtr& back, Failure) { back->respond(kept(id, answer, {})); });
+        [id, answer](const CallPtr& back, core::Failure) { back->respond(kept(id, answer, {})); });
 }
 
 }  // namespace
@@ -317,7 +317,7 @@ void open_session(const CallPtr& call) {
     static_assert(fields_of<statemachine::SessionOpened> == 1);
     auto command = parse_open(*call);
     if (!command) return respond(call, command.error());
-    execute(call, *std::move(command), [](const CallPtr& back, const Executed& executed) {
+    execute(call, *std::move(command), [](const CallPtr& back, const core::Executed& executed) {
         const auto* session = std::get_if<statemachine::SessionOpened>(&executed.outcome);
         if (session == nullptr) return respond(back, refusal(*back, executed));
         answer_opened(back, session->session, executed);
@@ -333,7 +333,7 @@ void get_session(const CallPtr& call) {
             return found.session != nullptr ? std::vector{found.session->id}
                                             : std::vector<SessionId>();
         },
-        [id = *id](Call& back, const SessionView& found, const Leases& leases) {
+        [id = *id](Call& back, const SessionView& found, const core::Leases& leases) {
             if (found.denied) return refusal_of_caller(back, problem_of(back, *found.denied));
             if (found.session == nullptr) return problem_response(back, not_found(id));
             JsonWriter json;
@@ -360,7 +360,7 @@ void list_sessions(const CallPtr& call) {
                 }
                 return shown;
             },
-            [limit](const Call& back, const SessionList& taken, const Leases& leases) {
+            [limit](const Call& back, const SessionList& taken, const core::Leases& leases) {
                 return sessions_listed(back, taken, leases, limit);
             });
     };
@@ -373,9 +373,9 @@ void keep_session_alive(const CallPtr& call) {
     if (!id) return;
     const auto timeout = call->services.options.request_timeout;
     call->services.gateway.keep_alive(
-        *id, call->pass.who.caller, timeout, [call, id = *id](KeepAliveResult result) {
+        *id, call->pass.who.caller, timeout, [call, id = *id](core::KeepAliveResult result) {
             call->services.mailbox.post([call, id, result] {
-                if (const auto* failure = std::get_if<Failure>(&result)) {
+                if (const auto* failure = std::get_if<core::Failure>(&result)) {
                     // Nothing is replicated by a keep-alive: whatever became of it, it can be
                     // repeated.
                     return respond(call, to_problem(*failure, true));
@@ -383,7 +383,7 @@ void keep_session_alive(const CallPtr& call) {
                 if (const auto* denied = std::get_if<statemachine::Denied>(&result)) {
                     return refuse_caller(call, problem_of(*call, *denied));
                 }
-                const auto& answer = std::get<KeptAlive>(result);
+                const auto& answer = std::get<core::KeptAlive>(result);
                 if (!answer.found) return respond(call, not_found(id));
                 answer_kept(call, id, answer);
             });
@@ -403,8 +403,8 @@ void answer_ended(const CallPtr& call, std::uint64_t applied) {
 // It has ended, whatever becomes of these commands: where one fails the leader sees to the rest.
 void free_the_rest(const CallPtr& call, SessionId id, std::uint64_t applied) {
     execute_further(call, statemachine::EndSession{id},
-                    [id, applied](const CallPtr& back, const SubmitResult& result) {
-                        const auto* further = std::get_if<Executed>(&result);
+                    [id, applied](const CallPtr& back, const core::SubmitResult& result) {
+                        const auto* further = std::get_if<core::Executed>(&result);
                         if (further == nullptr) return answer_ended(back, applied);
                         const bool more =
                             std::holds_alternative<statemachine::SessionEnding>(further->outcome);
@@ -420,7 +420,7 @@ void end_session(const CallPtr& call) {
     const auto id = session_of(call);
     if (!id) return;
     execute(call, statemachine::EndSession{*id},
-            [id = *id](const CallPtr& back, const Executed& executed) {
+            [id = *id](const CallPtr& back, const core::Executed& executed) {
                 if (std::holds_alternative<statemachine::SessionEnding>(executed.outcome)) {
                     return free_the_rest(back, id, executed.applied);
                 }

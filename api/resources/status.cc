@@ -55,7 +55,7 @@ void write_access_status(JsonWriter& json, const Call& call) {
     json.close('}');
 }
 
-void add_access_alarms(const Call& call, Status& status) {
+void add_access_alarms(const Call& call, core::Status& status) {
     const AccessOptions& options = call.services.options.access;
     if (options.alarms) {
         for (auto& alarm : options.alarms()) status.alarms.push_back(std::move(alarm));
@@ -81,7 +81,7 @@ void write_alarm(JsonWriter& json, const Alarm& alarm, std::uint16_t own_id) {
     json.close('}').text("message", alarm_message(alarm)).close('}');
 }
 
-void write_alarms(JsonWriter& json, const Status& status) {
+void write_alarms(JsonWriter& json, const core::Status& status) {
     json.key("active_alarms").open('[');
     for (const Alarm& alarm : status.alarms) write_alarm(json, alarm, status.member_id);
     json.close(']').key("alarms").open('[');
@@ -89,7 +89,7 @@ void write_alarms(JsonWriter& json, const Status& status) {
     json.close(']');
 }
 
-Response described(const Call& call, const Status& status) {
+Response described(const Call& call, const core::Status& status) {
     using namespace std::chrono;
     const auto now = duration_cast<milliseconds>(system_clock::now().time_since_epoch());
     JsonWriter json;
@@ -139,7 +139,7 @@ Response text_response(std::string text) {
 }
 
 // What a person wants to see when a probe fails, or just before it does.
-std::string checks(const Status& status) {
+std::string checks(const core::Status& status) {
     std::string text;
     const auto line = [&](bool good, std::string_view what) {
         text.append(good ? "[+] " : "[-] ").append(what).append("\n");
@@ -157,7 +157,7 @@ std::string checks(const Status& status) {
 }  // namespace
 
 void look_at_status(const CallPtr& call, StatusThen then) {
-    call->services.gateway.status([call, then = std::move(then)](Status status) {
+    call->services.gateway.status([call, then = std::move(then)](core::Status status) {
         call->services.mailbox.post([call, then, status = std::move(status)]() mutable {
             if (const auto& tls = call->services.options.tls.status) {
                 for (auto& alarm : tls().alarms) status.alarms.push_back(std::move(alarm));
@@ -169,22 +169,24 @@ void look_at_status(const CallPtr& call, StatusThen then) {
     });
 }
 
-void with_status(const CallPtr& call, std::function<Response(const Call&, const Status&)> render) {
-    look_at_status(call, [render = std::move(render)](const CallPtr& back, const Status& status) {
-        back->respond(render(*back, status));
-    });
+void with_status(const CallPtr& call,
+                 std::function<Response(const Call&, const core::Status&)> render) {
+    look_at_status(call,
+                   [render = std::move(render)](const CallPtr& back, const core::Status& status) {
+                       back->respond(render(*back, status));
+                   });
 }
 
 void get_status(const CallPtr& call) {
-    with_status(call,
-                [](const Call& back, const Status& status) { return described(back, status); });
+    with_status(
+        call, [](const Call& back, const core::Status& status) { return described(back, status); });
 }
 
 // Alive is who answers through its core thread; a probe of one that does not times out.
 void get_livez(const CallPtr& call) {
     const auto verbose = call->parameters.flag("verbose");
     if (!verbose) return respond(call, verbose.error());
-    with_status(call, [verbose = *verbose](const Call&, const Status& status) {
+    with_status(call, [verbose = *verbose](const Call&, const core::Status& status) {
         return text_response(verbose ? checks(status) + "alive\n" : "ok\n");
     });
 }
@@ -192,7 +194,7 @@ void get_livez(const CallPtr& call) {
 void get_readyz(const CallPtr& call) {
     const auto verbose = call->parameters.flag("verbose");
     if (!verbose) return respond(call, verbose.error());
-    with_status(call, [verbose = *verbose](const Call& back, const Status& status) {
+    with_status(call, [verbose = *verbose](const Call& back, const core::Status& status) {
         if (!status.ready) {
             const auto why = back.is_of_a_stranger || !may_read_members(back)
                                  ? "not ready"

@@ -56,7 +56,7 @@ void add_token(const CallPtr& call, statemachine::AddToken change) {
     change.digest = proof.digest_text();
     call->pass.subject = "token " + hex(proof.id) + " for " + change.identity + change.invites;
     execute(call, statemachine::ChangeAccess{change},
-            [change, token](const CallPtr& back, const Executed& executed) {
+            [change, token](const CallPtr& back, const core::Executed& executed) {
                 const auto* changed = std::get_if<statemachine::AccessChanged>(&executed.outcome);
                 if (changed == nullptr) return respond(back, refusal(*back, executed));
                 const bool is_first = changed->token == change.id;

@@ -41,7 +41,8 @@ void write_got(JsonWriter& json, const std::string& key, std::uint64_t revision,
     json.close('}');
 }
 
-Response transacted(const Call& call, const TransactionAsked& asked, const Executed& executed) {
+Response transacted(const Call& call, const TransactionAsked& asked,
+                    const core::Executed& executed) {
     static_assert(fields_of<Transacted> == 3);
     static_assert(fields_of<Transacted::Result> == 2);
     const auto* outcome = std::get_if<Transacted>(&executed.outcome);
@@ -99,7 +100,7 @@ void transact(const CallPtr& call) {
     const bool writes = !only_gets(request->command.then) || !only_gets(request->command.otherwise);
     const auto late = std::chrono::steady_clock::now() + call->services.options.request_timeout;
     execute(call, std::move(request->command),
-            [asked, writes, late](const CallPtr& back, const Executed& executed) {
+            [asked, writes, late](const CallPtr& back, const core::Executed& executed) {
                 const auto make = [asked, back, executed] {
                     Response response = transacted(*back, *asked, executed);
                     response.applied = executed.applied;

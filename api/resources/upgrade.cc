@@ -21,9 +21,9 @@ struct Upgrade {
     bool has_begun{};
 };
 
-std::string marked_members(const Status& status) {
+std::string marked_members(const core::Status& status) {
     std::string names;
-    for (const MemberView& view : status.members) {
+    for (const core::MemberView& view : status.members) {
         if (view.marked <= status.format_level) continue;
         names += (names.empty() ? "" : ", ") + view.member.name;
     }
@@ -31,14 +31,14 @@ std::string marked_members(const Status& status) {
 }
 
 // Only a mark outlasts a restart. The CLI of 0.2.0 matches on the prefix "the rise has begun".
-std::string how_far_it_is(const Status& status) {
+std::string how_far_it_is(const core::Status& status) {
     return marked_members(status).empty()
                ? "the rise has begun: no data directory has recorded the new format level yet, so "
                  "retry the request"
                : "the rise has begun: finalising the upgrade continues automatically";
 }
 
-Problem blocked_by(const std::vector<Obstacle>& obstacles, const Status& status) {
+Problem blocked_by(const std::vector<core::Obstacle>& obstacles, const core::Status& status) {
     Problem problem{ProblemCode::upgrade_blocked};
     const std::string marked = marked_members(status);
     // This member's own mark may still wait for room.
@@ -48,7 +48,7 @@ Problem blocked_by(const std::vector<Obstacle>& obstacles, const Status& status)
         problem.detail += ", and " + marked + " can no longer be rolled back to an older version";
     JsonWriter json;
     json.open('[');
-    for (const Obstacle& each : obstacles) {
+    for (const core::Obstacle& each : obstacles) {
         problem.detail += (problem.detail.empty() ? "" : "; ") + each.detail + ": " + each.remedy;
         json.open('{').text("code", each.code).text("detail", each.detail);
         json.text("remedy", each.remedy);
@@ -60,9 +60,9 @@ Problem blocked_by(const std::vector<Obstacle>& obstacles, const Status& status)
     return problem;
 }
 
-Problem unfinished_rise(const Status& status) {
+Problem unfinished_rise(const core::Status& status) {
     std::string unmarked;
-    for (const MemberView& view : status.members) {
+    for (const core::MemberView& view : status.members) {
         if (view.marked >= statemachine::newest_level) continue;
         unmarked += (unmarked.empty() ? "; still waiting for: " : ", ") + view.member.name;
     }
@@ -90,7 +90,7 @@ void look_again_soon(const CallPtr& call, Upgrade upgrade) {
 }
 
 void go_on_upgrading(const CallPtr& call, Upgrade upgrade) {
-    look_at_status(call, [upgrade](const CallPtr& back, const Status& status) mutable {
+    look_at_status(call, [upgrade](const CallPtr& back, const core::Status& status) mutable {
         const milliseconds waited = upgrade.waited;
         if (upgrade.from == 0) upgrade.from = status.format_level;
         if (status.format_level == statemachine::newest_level) {
@@ -103,10 +103,12 @@ void go_on_upgrading(const CallPtr& call, Upgrade upgrade) {
                            : look_again_soon(back, upgrade);
         }
         if (status.is_stopping) {
-            return respond(back, to_problem(Failure{Failure::Kind::shutting_down}, false));
+            return respond(back,
+                           to_problem(core::Failure{core::Failure::Kind::shutting_down}, false));
         }
-        const auto obstacles = obstacles_to_rise(status, waited);
-        if (waited < reports_patience && std::ranges::any_of(obstacles, &Obstacle::may_pass)) {
+        const auto obstacles = core::obstacles_to_rise(status, waited);
+        if (waited < reports_patience &&
+            std::ranges::any_of(obstacles, &core::Obstacle::may_pass)) {
             return look_again_soon(back, upgrade);
         }
         if (!obstacles.empty()) return respond(back, blocked_by(obstacles, status));
@@ -118,11 +120,12 @@ void go_on_upgrading(const CallPtr& call, Upgrade upgrade) {
 }
 
 // This member may be the one that is cut off. So it advises nothing, and another may be asked.
-void name_who_is_missing(const CallPtr& call, Failure failure) {
-    if (failure.kind != Failure::Kind::no_leader) return respond(call, to_problem(failure, false));
-    look_at_status(call, [failure](const CallPtr& back, const Status& status) {
+void name_who_is_missing(const CallPtr& call, core::Failure failure) {
+    if (failure.kind != core::Failure::Kind::no_leader)
+        return respond(call, to_problem(failure, false));
+    look_at_status(call, [failure](const CallPtr& back, const core::Status& status) {
         Problem problem = to_problem(failure, false);
-        for (const Obstacle& each : obstacles_to_rise(status, reports_patience)) {
+        for (const core::Obstacle& each : core::obstacles_to_rise(status, reports_patience)) {
             if (each.code == "not-in-touch") problem.detail += "; " + each.detail;
         }
         respond(back, problem);
@@ -136,7 +139,7 @@ void upgrade(const CallPtr& call) {
     if (!dry_run) return respond(call, dry_run.error());
     // After this read the member knows of every member that was added before the call.
     query(
-        call, ReadOptions{.timeout = call->services.options.request_timeout},
+        call, core::ReadOptions{.timeout = call->services.options.request_timeout},
         [](const statemachine::Machine&) { return true; },
         [dry_run = *dry_run](const CallPtr& back, bool, std::uint64_t) {
             go_on_upgrading(back, {.dry_run = dry_run});

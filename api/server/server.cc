@@ -32,7 +32,7 @@ constexpr milliseconds accept_pause{100};
 
 class Server::Impl {
 public:
-    Impl(Gateway& gateway, ServerOptions options)
+    Impl(core::Gateway& gateway, ServerOptions options)
         : shared_(std::make_shared<ServerShared>(gateway, std::move(options))) {
         std::random_device entropy;
         for (unsigned i = 0; i < std::max(shared_->options.threads, 1U); ++i) {
@@ -153,7 +153,7 @@ private:
     bool stopped_{};
 };
 
-Server::Server(Gateway& gateway, ServerOptions options)
+Server::Server(core::Gateway& gateway, ServerOptions options)
     : impl_(std::make_unique<Impl>(gateway, std::move(options))) {}
 Server::~Server() = default;
 

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "core/gateway.h"
 #include "api/options.h"
 #include "base/address.h"
 #include "base/result.h"
+#include "core/gateway.h"
 
 namespace gavel::api {
 
@@ -18,7 +18,7 @@ namespace gavel::api {
 // The Gateway must outlive it, and may answer late: callbacks that come after stop() go nowhere.
 class Server {
 public:
-    Server(Gateway& gateway, ServerOptions options);
+    Server(core::Gateway& gateway, ServerOptions options);
     ~Server();  // Stops, without waiting for what is under way.
     Server(const Server&) = delete;
     Server& operator=(const Server&) = delete;

@@ -29,7 +29,7 @@ milliseconds sweep_interval(const ServerOptions& options) {
 
 }  // namespace
 
-ServerShared::ServerShared(Gateway& member, ServerOptions given)
+ServerShared::ServerShared(core::Gateway& member, ServerOptions given)
     : gateway(member),
       options(std::move(given)),
       options_for_consul(options),
@@ -54,8 +54,8 @@ Worker::Worker(std::shared_ptr<ServerShared> shared, std::uint64_t id_seed)
 Worker::~Worker() = default;
 
 void Worker::run() {
-    subscription_ =
-        shared_->gateway.subscribe([weak = weak_from_this()](const Gateway::Changes& changes) {
+    subscription_ = shared_->gateway.subscribe(
+        [weak = weak_from_this()](const core::Gateway::Changes& changes) {
             if (const auto self = weak.lock()) self->post_changes(changes);
         });
     start_sweep();
@@ -118,14 +118,14 @@ void Worker::post_fenced(Task task) {
 }
 
 // One by one, each few reads would cost all members a round of messages.
-void Worker::read_with_others(ReadOptions options, Query query) {
+void Worker::read_with_others(core::ReadOptions options, core::Query query) {
     reads_.push_back({options, std::move(query)});
     if (reads_.size() > 1) return;
     asio::post(context_, [this] { shared_->gateway.read_all(std::exchange(reads_, {})); });
 }
 
 // One by one, the first would wake the core and cost all members a sync of its own.
-void Worker::submit_with_others(Gateway::Submit&& submit) {
+void Worker::submit_with_others(core::Gateway::Submit&& submit) {
     const auto hand_over = [this] {
         if (!submits_.empty()) shared_->gateway.submit_all(std::exchange(submits_, {}));
     };
@@ -135,7 +135,7 @@ void Worker::submit_with_others(Gateway::Submit&& submit) {
     if (submits_.size() == submits_max) hand_over();
 }
 
-void Worker::post_changes(const Gateway::Changes& changes) {
+void Worker::post_changes(const core::Gateway::Changes& changes) {
     if (!hub_.attended()) return;
     bool first = false;
     {
@@ -152,7 +152,7 @@ void Worker::post_changes(const Gateway::Changes& changes) {
 
 // Once something is left out, the rest must be as well: those who watch see no gap, they are cut
 // before it. Who starts to watch behind the next fence has the changes up to there by its query.
-void Worker::gather(Mail& mail, const Gateway::Changes& changes) {
+void Worker::gather(Mail& mail, const core::Gateway::Changes& changes) {
     if (changes == nullptr) {
         mail.cut = true;
         return;

@@ -43,9 +43,9 @@ public:
 
 // What all workers of a server share. Lives as long as the last of them.
 struct ServerShared {
-    ServerShared(Gateway& member, ServerOptions given);
+    ServerShared(core::Gateway& member, ServerOptions given);
 
-    Gateway& gateway;
+    core::Gateway& gateway;
     ServerOptions options;
     ServerOptions options_for_consul;
     Metrics metrics;
@@ -80,8 +80,8 @@ public:
     void post_fenced(Task task) override;
     Timer after(std::chrono::milliseconds delay, Task task) override;
     void in_turn(std::size_t bytes, Task task) override { chores_.add(bytes, std::move(task)); }
-    void read_with_others(ReadOptions options, Query query) override;
-    void submit_with_others(Gateway::Submit&& submit) override;
+    void read_with_others(core::ReadOptions options, core::Query query) override;
+    void submit_with_others(core::Gateway::Submit&& submit) override;
     // Handed over in one go. With more, the core and the disks would idle while this thread reads.
     static constexpr std::size_t submits_max = 32;
 
@@ -116,8 +116,8 @@ private:
         bool access_changed{};
     };
 
-    void post_changes(const Gateway::Changes& changes);
-    void gather(Mail& mail, const Gateway::Changes& changes);
+    void post_changes(const core::Gateway::Changes& changes);
+    void gather(Mail& mail, const core::Gateway::Changes& changes);
     // Under the mutex; whether the loop has to be woken.
     bool put_in(Mail mail);
     void wake();
@@ -132,8 +132,8 @@ private:
     boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
     Chores chores_{context_};
     HandshakeLine handshakes_{shared_->options.handshakes_max};
-    std::vector<Gateway::Read> reads_{};      // They are about to be handed over when not empty.
-    std::vector<Gateway::Submit> submits_{};  // Likewise.
+    std::vector<core::Gateway::Read> reads_{};  // They are about to be handed over when not empty.
+    std::vector<core::Gateway::Submit> submits_{};  // Likewise.
     bool tells_watchers_{};
     std::size_t watchers_told_{};
     WatchHub hub_{};

@@ -151,7 +151,7 @@ std::string stream_event(std::string_view name, std::string_view data, std::opti
     return text += '\n';
 }
 
-std::string stream_event(const statemachine::Event& event, HistoryId history,
+std::string stream_event(const statemachine::Event& event, core::HistoryId history,
                          bool last_of_revision) {
     JsonWriter json;
     json.open('{');

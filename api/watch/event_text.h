@@ -32,7 +32,7 @@ void write_identity(JsonWriter& json, std::string_view identity);
 // One event of a stream (WHATWG, server-sent events). `id` stands only on the last event of a
 // revision, so that a stream is never resumed in the middle of one.
 std::string stream_event(std::string_view name, std::string_view data, std::optional<Position> id);
-std::string stream_event(const statemachine::Event& event, HistoryId history,
+std::string stream_event(const statemachine::Event& event, core::HistoryId history,
                          bool last_of_revision);
 // Whole events of a stream, each with its name as the field "event" of its data instead.
 std::string without_names(std::string_view events);

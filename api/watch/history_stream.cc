@@ -122,7 +122,7 @@ void HistoryStream::read_now() {
             self->piece_ = std::move(piece);
             self->catch_up();
         },
-        [self](const CallPtr&, Failure) {
+        [self](const CallPtr&, core::Failure) {
             if (!self->gone()) self->finish();
         });
 }

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "api/budget.h"
-#include "core/gateway.h"
 #include "api/http.h"
 #include "api/watch/watch_filter.h"
+#include "core/gateway.h"
 #include "statemachine/state.h"
 
 namespace gavel::api {
@@ -18,7 +18,7 @@ namespace gavel::api {
 // watch it; valid only during the call that hands it over.
 class Matched {
 public:
-    Matched(std::vector<const statemachine::Event*> events, HistoryId history)
+    Matched(std::vector<const statemachine::Event*> events, core::HistoryId history)
         : events_(std::move(events)), history_(history) {}
 
     const std::vector<const statemachine::Event*>& events() const { return events_; }
@@ -35,7 +35,7 @@ public:
 
 private:
     std::vector<const statemachine::Event*> events_;
-    HistoryId history_;
+    core::HistoryId history_;
     mutable std::shared_ptr<const std::string> text_{};
     mutable std::optional<Response> answer_{};
 };

@@ -12,11 +12,11 @@ namespace gavel::api {
 // of an event: "35.c1a2b3c4". A bare "35" says nothing of the history, and is taken at its word.
 struct Position {
     statemachine::Revision revision{};
-    HistoryId history{};  // 0: not said.
+    core::HistoryId history{};  // 0: not said.
     bool operator==(const Position&) const = default;
 
     // The numbers of two histories mean nothing to each other.
-    bool contradicts(HistoryId present) const {
+    bool contradicts(core::HistoryId present) const {
         return history != 0 && present != 0 && history != present;
     }
 };

@@ -16,8 +16,8 @@
 #include "api/watch/filter_asked_for.h"
 #include "api/watch/watch_rights.h"
 #include "api/watch/watch_stream.h"
-#include "statemachine/rows/digest.h"
 #include "statemachine/locks/touches.h"
+#include "statemachine/rows/digest.h"
 
 namespace gavel::api {
 namespace {
@@ -146,13 +146,13 @@ private:
     // It goes through the core thread, so a member whose core hangs falls silent.
     void beat() {
         if (std::exchange(awaits_status_, true)) return;
-        look_at_status(call(), [pulse = self()](const CallPtr&, const Status& status) {
+        look_at_status(call(), [pulse = self()](const CallPtr&, const core::Status& status) {
             pulse->awaits_status_ = false;
             pulse->tell_status(status);
         });
     }
 
-    void tell_status(const Status& status) {
+    void tell_status(const core::Status& status) {
         if (gone()) return;
         if (filter().members && !status.lacks_state) {
             std::string health = health_json(*call(), status);
@@ -179,7 +179,7 @@ private:
             [pulse = self()](const CallPtr&, const Sighting& found, Revision applied) {
                 pulse->on_sighting(found, applied);
             },
-            [pulse = self()](const CallPtr&, Failure) { pulse->awaits_look_ = false; });
+            [pulse = self()](const CallPtr&, core::Failure) { pulse->awaits_look_ = false; });
     }
 
     void on_sighting(const Sighting& found, Revision applied) {
@@ -197,7 +197,7 @@ private:
         sessions.reserve(last_.ttls.size());
         for (const auto& [session, ttl] : last_.ttls) sessions.push_back(session);
         with_leases(call(), std::move(sessions),
-                    [pulse = self(), ttls = last_.ttls](const Leases& leases) {
+                    [pulse = self(), ttls = last_.ttls](const core::Leases& leases) {
                         pulse->awaits_leases_ = false;
                         JsonWriter json;
                         json.open('{').key("sessions").open('[');

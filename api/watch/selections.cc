@@ -28,7 +28,7 @@ void Selections::note_last(List list) {
     lists_[list].bytes += last_bytes_;
 }
 
-const Matched* Selections::unite(const std::vector<List>& lists, HistoryId history) {
+const Matched* Selections::unite(const std::vector<List>& lists, core::HistoryId history) {
     if (const auto known = by_lists_.find(lists); known != by_lists_.end()) return known->second;
     std::size_t bytes = 0;
     for (const List list : lists) bytes += lists_[list].bytes;

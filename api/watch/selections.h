@@ -21,7 +21,7 @@ public:
     void note_last(List list);
 
     // Null: it is another large selection, and those before it have used up what a batch may cost.
-    const Matched* unite(const std::vector<List>& lists, HistoryId history);
+    const Matched* unite(const std::vector<List>& lists, core::HistoryId history);
 
 private:
     struct Noted {

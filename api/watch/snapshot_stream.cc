@@ -64,7 +64,7 @@ private:
                 self->take(piece);
             },
             // Without a position: whoever comes back begins anew.
-            [self](const CallPtr&, Failure) {
+            [self](const CallPtr&, core::Failure) {
                 if (!self->gone()) self->finish();
             });
     }

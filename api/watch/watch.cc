@@ -60,7 +60,7 @@ struct Start {
 };
 
 // On the core thread.
-Start start_at(const Machine& state, const WatchRequest& asked, HistoryId history,
+Start start_at(const Machine& state, const WatchRequest& asked, core::HistoryId history,
                HistoryIndex& index) {
     Start start{.applied = state.applied(), .floor = state.globals().history_floor};
     start.foreign = asked.since && asked.since->contradicts(history);
@@ -378,9 +378,9 @@ void start_stream(const CallPtr& call, const WatchRequest& asked, const Start& s
 }
 
 // Most likely this member has not come as far as `since` in time.
-void not_there_yet(const CallPtr& call, const WatchRequest& asked, Failure failure) {
+void not_there_yet(const CallPtr& call, const WatchRequest& asked, core::Failure failure) {
     if (asked.resumed && !asked.wait) return come_again(call);
-    if (!asked.wait || !asked.since || failure.kind != Failure::Kind::timed_out) {
+    if (!asked.wait || !asked.since || failure.kind != core::Failure::Kind::timed_out) {
         return respond(call, to_problem(failure, false));
     }
     answer_nothing_yet(call, *asked.since);
@@ -390,7 +390,7 @@ void ask_now(const CallPtr& call, const WatchRequest& asked) {
     auto& gateway = call->services.gateway;
     // What counts in another history is nothing to wait for.
     const bool counts = asked.since && !asked.since->contradicts(gateway.history_id());
-    const ReadOptions options{
+    const core::ReadOptions options{
         // What is there is to be what is there now; who resumes has seen it.
         .stale = asked.snapshot == nullptr || (counts && !asked.begins_anew),
         // A poll may wait for minutes. It does so in the hub, where it leaves with its client.
@@ -411,7 +411,9 @@ void ask_now(const CallPtr& call, const WatchRequest& asked) {
             anew.begins_anew = true;
             ask_now(back, anew);
         },
-        [asked](const CallPtr& back, Failure failure) { not_there_yet(back, asked, failure); });
+        [asked](const CallPtr& back, core::Failure failure) {
+            not_there_yet(back, asked, failure);
+        });
 }
 
 void ask(const CallPtr& call, WatchRequest asked) {
@@ -481,7 +483,7 @@ bool differs(const Matched& matched, const KeyConditions& conditions, KeySeen& s
 
 }  // namespace
 
-void wait_for_key(const CallPtr& call, ReadOptions options, milliseconds wait) {
+void wait_for_key(const CallPtr& call, core::ReadOptions options, milliseconds wait) {
     const auto conditions = key_conditions(*call);
     if (!conditions) return respond(call, conditions.error());
     options.watches = true;
@@ -507,7 +509,9 @@ void wait_for_key(const CallPtr& call, ReadOptions options, milliseconds wait) {
             std::make_shared<OnceWatcher>(back, answer, std::move(place))
                 ->start(WatchFilter{.keys = {back->name}}, left, attention);
         },
-        [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, false)); });
+        [](const CallPtr& back, core::Failure failure) {
+            respond(back, to_problem(failure, false));
+        });
 }
 
 }  // namespace gavel::api

@@ -117,7 +117,7 @@ void WatchHub::match(const Event& event) {
 }
 
 void WatchHub::on_changes(const std::vector<statemachine::Ptr<statemachine::Change>>& changes,
-                          HistoryId history) {
+                          core::HistoryId history) {
     Revision through = position_;
     for (const auto& change : changes) {
         for (const auto& event : change->events) match(event);
@@ -135,7 +135,7 @@ void WatchHub::on_changes(const std::vector<statemachine::Ptr<statemachine::Chan
 }
 
 // The watchers are copied: they leave while they are told.
-void WatchHub::hand_out(HistoryId history, Revision through) {
+void WatchHub::hand_out(core::HistoryId history, Revision through) {
     std::vector<std::pair<Group*, const Matched*>> served;
     for (Group* group : touched_) {
         if (const Matched* matched = selections_.unite(std::exchange(group->lists, {}), history)) {

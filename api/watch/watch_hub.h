@@ -15,7 +15,6 @@
 #include <vector>
 
 #include "api/budget.h"
-#include "core/gateway.h"
 #include "api/http.h"
 #include "api/places.h"
 #include "api/watch/history_index.h"
@@ -23,6 +22,7 @@
 #include "api/watch/selections.h"
 #include "api/watch/start_line.h"
 #include "api/watch/watch_filter.h"
+#include "core/gateway.h"
 #include "statemachine/state.h"
 
 namespace gavel::api {
@@ -79,7 +79,7 @@ public:
 
     // Oldest first; each revision whole.
     void on_changes(const std::vector<statemachine::Ptr<statemachine::Change>>& changes,
-                    HistoryId history);
+                    core::HistoryId history);
     void tick(std::chrono::steady_clock::time_point now);
     void on_access_changed();
     // Ends all watchers there are, with their position: changes that come next are not to be had.
@@ -120,7 +120,7 @@ private:
     void age_by(const std::vector<statemachine::Ptr<statemachine::Change>>& changes);
     void match(const statemachine::Event& event);
     void note(const Entry& groups);
-    void hand_out(HistoryId history, statemachine::Revision through);
+    void hand_out(core::HistoryId history, statemachine::Revision through);
 
     std::map<WatchFilter, std::unique_ptr<Group>> groups_;
     std::unordered_map<const Watcher*, Place> where_{};

@@ -56,7 +56,7 @@ protected:
     bool gone() const { return gone_; }
     WatchHub& hub() const { return call_->services.hub; }
     Budget& budget() const { return call_->services.answers; }
-    HistoryId history_id() const { return call_->services.gateway.history_id(); }
+    core::HistoryId history_id() const { return call_->services.gateway.history_id(); }
 
     void note_bookmark(std::chrono::steady_clock::time_point at) { last_bookmark_ = at; }
     void send(std::string text) { send(std::make_shared<const std::string>(std::move(text))); }

@@ -10,7 +10,7 @@
 
 #include "statemachine/members.h"
 
-namespace gavel::api {
+namespace gavel::core {
 namespace {
 
 using statemachine::Epoch;
@@ -436,4 +436,4 @@ std::string_view to_string(PlanReason::Level level) {
     return "note";
 }
 
-}  // namespace gavel::api
+}  // namespace gavel::core

@@ -14,7 +14,7 @@
 #include "statemachine/limits.h"
 #include "statemachine/outcomes.h"
 
-namespace gavel::api {
+namespace gavel::core {
 
 // The listed members become voters, other voters are removed, learners stay.
 struct ReplaceVoters {
@@ -93,4 +93,4 @@ std::optional<std::string> why_not_live(const Status& status, const statemachine
 std::string_view to_string(MemberPlan::Verdict verdict);
 std::string_view to_string(PlanReason::Level level);
 
-}  // namespace gavel::api
+}  // namespace gavel::core

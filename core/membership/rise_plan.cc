@@ -2,7 +2,7 @@
 
 #include <optional>
 
-namespace gavel::api {
+namespace gavel::core {
 namespace {
 
 std::optional<Obstacle> obstacle_at(const MemberView& view, bool is_heard) {
@@ -50,4 +50,4 @@ std::vector<Obstacle> obstacles_to_rise(const Status& status, std::chrono::milli
     return obstacles;
 }
 
-}  // namespace gavel::api
+}  // namespace gavel::core

@@ -7,7 +7,7 @@
 
 #include "core/gateway.h"
 
-namespace gavel::api {
+namespace gavel::core {
 
 // Why a cluster cannot rise to the newest format level.
 struct Obstacle {
@@ -22,4 +22,4 @@ struct Obstacle {
 // program since an earlier report, or be on its way there.
 std::vector<Obstacle> obstacles_to_rise(const Status& status, std::chrono::milliseconds within);
 
-}  // namespace gavel::api
+}  // namespace gavel::core

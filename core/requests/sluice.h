@@ -6,8 +6,8 @@
 #include <optional>
 #include <vector>
 
-#include "core/gateway.h"
 #include "base/fair_queue.h"
+#include "core/gateway.h"
 #include "paxos/types.h"
 
 namespace gavel::core {
@@ -24,7 +24,7 @@ public:
     };
     struct Held {
         std::uint64_t ticket{};
-        api::Submission submission{};
+        Submission submission{};
         paxos::Tick since{};
 
         std::chrono::milliseconds waited(paxos::Tick now) const {

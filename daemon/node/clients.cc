@@ -7,23 +7,23 @@
 namespace gavel::daemon {
 namespace {
 
-using api::Failure;
+using core::Failure;
 using statemachine::Machine;
 using Waiting = Clients::Waiting;
 
 constexpr std::chrono::milliseconds rest_max{100};   // The process may have been stopped meanwhile.
 constexpr std::uint64_t of_any_state = 1ULL << 63U;  // In a ticket.
 
-api::Query& query_of(Waiting& waiting) {
+core::Query& query_of(Waiting& waiting) {
     if (auto* read = std::get_if<Clients::KeyRead>(&waiting)) return read->query;
     if (auto* read = std::get_if<Clients::LargeRead>(&waiting)) return read->query;
-    return std::get<api::Query>(waiting);
+    return std::get<core::Query>(waiting);
 }
 
 // What an answer of the core is to him who waits for one of that kind.
 
 void tell(Waiting& waiting, core::Turn::Submitted& answer, const Machine&) {
-    std::get<std::function<void(api::SubmitResult)>>(waiting)(std::move(answer.result));
+    std::get<std::function<void(core::SubmitResult)>>(waiting)(std::move(answer.result));
 }
 void tell(Waiting& waiting, core::Turn::ReadReady& answer, const Machine& machine) {
     auto* large = std::get_if<Clients::LargeRead>(&waiting);
@@ -33,28 +33,28 @@ void tell(Waiting& waiting, core::Turn::ReadReady& answer, const Machine& machin
     query_of(waiting)(answer.failure ? nullptr : &machine, answer.failure);
 }
 void tell(Waiting& waiting, core::Turn::KeptAlive& answer, const Machine&) {
-    std::get<std::function<void(api::KeepAliveResult)>>(waiting)(std::move(answer.result));
+    std::get<std::function<void(core::KeepAliveResult)>>(waiting)(std::move(answer.result));
 }
 void tell(Waiting& waiting, core::Turn::Leases& answer, const Machine&) {
-    std::get<std::function<void(api::Leases)>>(waiting)(std::move(answer.leases));
+    std::get<std::function<void(core::Leases)>>(waiting)(std::move(answer.leases));
 }
 void tell(Waiting& waiting, core::Turn::HandedOver& answer, const Machine&) {
-    std::get<std::function<void(api::HandOverResult)>>(waiting)(std::move(answer.result));
+    std::get<std::function<void(core::HandOverResult)>>(waiting)(std::move(answer.result));
 }
 
 // ... and what he is told when none comes.
 
-void give_up(std::function<void(api::SubmitResult)>& done, Failure::Kind) {
+void give_up(std::function<void(core::SubmitResult)>& done, Failure::Kind) {
     done(Failure{Failure::Kind::outcome_unknown});
 }
-void give_up(api::Query& query, Failure::Kind why) { query(nullptr, Failure{why}); }
+void give_up(core::Query& query, Failure::Kind why) { query(nullptr, Failure{why}); }
 void give_up(Clients::KeyRead& read, Failure::Kind why) { give_up(read.query, why); }
 void give_up(Clients::LargeRead& read, Failure::Kind why) { give_up(read.query, why); }
-void give_up(std::function<void(api::KeepAliveResult)>& done, Failure::Kind why) {
+void give_up(std::function<void(core::KeepAliveResult)>& done, Failure::Kind why) {
     done(Failure{why});
 }
-void give_up(std::function<void(api::Leases)>& done, Failure::Kind) { done({}); }
-void give_up(std::function<void(api::HandOverResult)>& done, Failure::Kind why) {
+void give_up(std::function<void(core::Leases)>& done, Failure::Kind) { done({}); }
+void give_up(std::function<void(core::HandOverResult)>& done, Failure::Kind why) {
     done(Failure{why});
 }
 
@@ -90,7 +90,7 @@ std::uint64_t Clients::await(Waiting waiting, bool takes_any_state) {
     return ticket;
 }
 
-std::uint64_t Clients::await_read(const api::ReadOptions& options, api::Query query,
+std::uint64_t Clients::await_read(const core::ReadOptions& options, core::Query query,
                                   bool takes_any_state) {
     if (options.large) {
         return await(LargeRead{std::move(query), callbacks_.now() + options.timeout},

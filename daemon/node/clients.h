@@ -11,8 +11,8 @@
 #include <variant>
 #include <vector>
 
-#include "core/gateway.h"
 #include "core/core.h"
+#include "core/gateway.h"
 
 namespace gavel::daemon {
 
@@ -24,24 +24,24 @@ namespace gavel::daemon {
 class Clients {
 public:
     using Call = std::function<void()>;
-    using Changes = api::Gateway::Changes;
+    using Changes = core::Gateway::Changes;
     using Sink = std::function<void(Changes)>;
-    // api::ReadOptions::large. Those before it may take so long that nobody waits for it any more.
+    // core::ReadOptions::large. Those before it may take so long that nobody waits for it any more.
     struct LargeRead {
-        api::Query query{};
+        core::Query query{};
         std::chrono::steady_clock::time_point deadline{};
     };
-    // api::ReadOptions::key.
+    // core::ReadOptions::key.
     struct KeyRead {
-        api::Query query{};
+        core::Query query{};
         std::string_view key{};
     };
     static constexpr std::size_t large_reads_max = 256;
     // One that waits for an answer of the core, by what it is told.
     using Waiting =
-        std::variant<std::function<void(api::SubmitResult)>, api::Query, LargeRead, KeyRead,
-                     std::function<void(api::KeepAliveResult)>, std::function<void(api::Leases)>,
-                     std::function<void(api::HandOverResult)>>;
+        std::variant<std::function<void(core::SubmitResult)>, core::Query, LargeRead, KeyRead,
+                     std::function<void(core::KeepAliveResult)>, std::function<void(core::Leases)>,
+                     std::function<void(core::HandOverResult)>>;
 
     struct Callbacks {
         std::function<void(Call)> post{};  // To the core thread.
@@ -56,7 +56,7 @@ public:
 
     // The ticket under which the core is to answer.
     std::uint64_t await(Waiting waiting, bool takes_any_state = false);
-    std::uint64_t await_read(const api::ReadOptions& options, api::Query query,
+    std::uint64_t await_read(const core::ReadOptions& options, core::Query query,
                              bool takes_any_state = false);
     // To whom it belongs, if he still waits; what was read is as `machine` is now.
     void deliver(core::Turn::Answer&& answer, const statemachine::Machine& machine);
@@ -68,9 +68,9 @@ public:
                  std::chrono::milliseconds reads_time);
     // No answer comes any more: everyone is told why, and of a command that what becomes of it is
     // not known.
-    void fail(api::Failure::Kind why);
+    void fail(core::Failure::Kind why);
     // The same where the state stands still: a read that takes any state goes on.
-    void fail_but_stale_reads(api::Failure::Kind why);
+    void fail_but_stale_reads(core::Failure::Kind why);
 
     // For as long as the sink lives.
     void subscribe(std::weak_ptr<Sink> sink) { sinks_.push_back(std::move(sink)); }

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "alarms/queries.h"
-#include "core/membership/member_plan.h"
 #include "base/utf8.h"
 #include "base/words.h"
+#include "core/membership/member_plan.h"
 
 namespace gavel::daemon {
 namespace {
@@ -17,23 +17,24 @@ constexpr std::chrono::seconds condition_lasts{3};
 // After a start or an election, a member needs a moment to hear the leader and to say so.
 constexpr std::chrono::seconds miss_counts_after{2};
 
-bool misses_leader(const api::Status& own, const api::MemberView& view) {
+bool misses_leader(const core::Status& own, const core::MemberView& view) {
     if (view.member.id != own.member_id)
         return own.leader_id != 0 && view.condition && view.condition->leader_id == 0;
-    return own.leader_id == 0 && std::ranges::any_of(own.members, [](const api::MemberView& other) {
+    return own.leader_id == 0 &&
+           std::ranges::any_of(own.members, [](const core::MemberView& other) {
                return other.condition && other.condition->leader_id != 0;
            });
 }
 
 // Messages come only by the connection that their sender has dialled.
-bool is_heard(const api::Status& own, const api::MemberView& view) {
+bool is_heard(const core::Status& own, const core::MemberView& view) {
     return view.member.id == own.member_id ||
-           (view.has_dialled && view.last_contact && *view.last_contact <= api::reachable_within);
+           (view.has_dialled && view.last_contact && *view.last_contact <= core::reachable_within);
 }
 
-bool misses_member(const api::Status& own, const api::MemberView& one,
-                   const api::MemberView& other) {
-    if (!other.is_connected || !other.last_contact || *other.last_contact > api::reachable_within)
+bool misses_member(const core::Status& own, const core::MemberView& one,
+                   const core::MemberView& other) {
+    if (!other.is_connected || !other.last_contact || *other.last_contact > core::reachable_within)
         return false;
     if (one.member.id == own.member_id) return !is_heard(own, other);
     return one.condition && std::ranges::count(one.condition->missed, other.member.id) > 0;
@@ -53,7 +54,7 @@ void make_values_printable(Alarm& alarm) {
 
 }  // namespace
 
-proto::Condition condition_of(const api::Status& own, const std::vector<Alarm>& other_alarms) {
+proto::Condition condition_of(const core::Status& own, const std::vector<Alarm>& other_alarms) {
     proto::Condition condition{.ready = own.ready,
                                .leader = own.leader_id,
                                .level = own.format_level,
@@ -65,7 +66,7 @@ proto::Condition condition_of(const api::Status& own, const std::vector<Alarm>& 
     // Those of quotas come early, and every member has them anyway. So the last ones stay.
     std::vector<Alarm>& alarms = condition.alarms = own.alarms;
     alarms.insert(alarms.end(), other_alarms.begin(), other_alarms.end());
-    for (const api::MemberView& view : own.members) {
+    for (const core::MemberView& view : own.members) {
         const bool is_unreachable =
             !is_heard(own, view) || reports_unreachable(alarms, view.member.id);
         if (is_unreachable && condition.unreachable.size() < proto::marked_too_max)
@@ -85,8 +86,8 @@ void Conditions::hear(std::uint16_t member, proto::Condition condition, Time now
     heard_[member] = {std::move(condition), now};
 }
 
-void Conditions::add_to(api::Status& status, Time now) const {
-    for (api::MemberView& view : status.members) {
+void Conditions::add_to(core::Status& status, Time now) const {
+    for (core::MemberView& view : status.members) {
         const auto heard = heard_.find(view.member.id);
         if (heard == heard_.end() || !view.is_connected || now - heard->second.at > condition_lasts)
             continue;
@@ -102,27 +103,27 @@ void Conditions::add_to(api::Status& status, Time now) const {
                           .alarms = told.alarms,
                           .missed = told.unreachable};
     }
-    for (api::MemberView& view : status.members) {
+    for (core::MemberView& view : status.members) {
         const auto since = leaderless_since_.find(view.member.id);
         view.is_cut_off = since != leaderless_since_.end() &&
                           now - since->second >= miss_counts_after && misses_leader(status, view);
-        for (const api::MemberView& other : status.members) {
+        for (const core::MemberView& other : status.members) {
             if (misses_member(status, other, view)) view.unheard_by.push_back(other.member.id);
         }
     }
 }
 
-void Conditions::observe(const api::Status& own, Time now) {
+void Conditions::observe(const core::Status& own, Time now) {
     auto before = std::exchange(leaderless_since_, {});
-    for (const api::MemberView& view : own.members) {
+    for (const core::MemberView& view : own.members) {
         if (misses_leader(own, view))
             leaderless_since_.insert(*before.try_emplace(view.member.id, now).first);
     }
 }
 
-bool Conditions::is_due(const api::Status& own, Time now) {
+bool Conditions::is_due(const core::Status& own, Time now) {
     std::vector<std::uint16_t> missed;
-    for (const api::MemberView& view : own.members) {
+    for (const core::MemberView& view : own.members) {
         if (!is_heard(own, view)) missed.push_back(view.member.id);
     }
     const std::tuple news{own.ready, own.leader_id, std::move(missed)};

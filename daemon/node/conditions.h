@@ -13,7 +13,7 @@
 namespace gavel::daemon {
 
 // Within the limits of the message: further alarms are left out, and long values cut.
-proto::Condition condition_of(const api::Status& own, const std::vector<Alarm>& other_alarms);
+proto::Condition condition_of(const core::Status& own, const std::vector<Alarm>& other_alarms);
 
 // What the other members tell of themselves, and when this one is to tell them. Of the core thread.
 class Conditions {
@@ -23,11 +23,11 @@ public:
     void hear(std::uint16_t member, proto::Condition condition, Time now);
     // It may come back as another run, with other links.
     void forget(std::uint16_t member) { heard_.erase(member); }
-    void add_to(api::Status& status, Time now) const;
+    void add_to(core::Status& status, Time now) const;
     // Notes who misses the leader. `own` has been through add_to().
-    void observe(const api::Status& own, Time now);
+    void observe(const core::Status& own, Time now);
     // Each second, and at once when leader, readiness or links have changed. Says so once.
-    bool is_due(const api::Status& own, Time now);
+    bool is_due(const core::Status& own, Time now);
     void tell_soon() { told_at_ = {}; }
 
 private:

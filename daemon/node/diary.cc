@@ -21,9 +21,9 @@ const Member* find_in_epoch(const statemachine::Epoch& epoch, statemachine::Memb
     return found == epoch.members.end() ? nullptr : &*found;
 }
 
-std::string silent_voters(const api::Status& status) {
+std::string silent_voters(const core::Status& status) {
     std::string names;
-    for (const api::MemberView& view : status.members) {
+    for (const core::MemberView& view : status.members) {
         const bool is_heard = view.last_contact && *view.last_contact < std::chrono::seconds(2);
         if (is_heard || view.member.role != statemachine::Role::voter) continue;
         names += (names.empty() ? "" : ",") + view.member.name;
@@ -42,13 +42,13 @@ bool is_same_alarm(const Alarm& one, const Alarm& other) {
 
 }  // namespace
 
-void Diary::note(const api::Status& status, Time now) {
+void Diary::note(const core::Status& status, Time now) {
     note_majority(status, now);
     note_alarms(status, now);
     close_second_of_lapses(now);
 }
 
-void Diary::note_majority(const api::Status& status, Time now) {
+void Diary::note_majority(const core::Status& status, Time now) {
     // A newcomer does not know yet who votes.
     const bool lacks_it = status.lacks_majority && !status.lacks_state;
     // One that wakes from a pause has yet to read what the others have sent.
@@ -84,7 +84,7 @@ void Diary::note_members(const statemachine::Epoch& newest) {
     }
 }
 
-void Diary::note_alarms(const api::Status& status, Time now) {
+void Diary::note_alarms(const core::Status& status, Time now) {
     for (const Alarm& alarm : status.alarms) {
         const auto seen = std::ranges::find_if(
             alarms_, [&alarm](const SeenAlarm& each) { return is_same_alarm(each.alarm, alarm); });

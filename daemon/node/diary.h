@@ -23,13 +23,13 @@ public:
     explicit Diary(Write write = log::write) : write_(std::move(write)) {}
 
     // The first two log what differs from their last call.
-    void note(const api::Status& status, Time now);
+    void note(const core::Status& status, Time now);
     void note_members(const statemachine::Epoch& newest);
     void note_lapse(const statemachine::LockEvent& lock, Time now);
 
 private:
-    void note_majority(const api::Status& status, Time now);
-    void note_alarms(const api::Status& status, Time now);
+    void note_majority(const core::Status& status, Time now);
+    void note_alarms(const core::Status& status, Time now);
     void close_second_of_lapses(Time now);
 
     Write write_;

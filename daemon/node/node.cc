@@ -83,7 +83,7 @@ void Node::Impl::tick() {
     tend_addresses();
     if (Clock::now() - alive_at_ >= alive_interval) {
         alive_at_ = Clock::now();
-        const api::Status own = status();
+        const core::Status own = status();
         if (options_.alive) options_.alive(own);
         conditions_.observe(own, alive_at_);
         tell_condition(own);
@@ -95,7 +95,7 @@ void Node::Impl::tick() {
     });
 }
 
-void Node::Impl::tell_diary(api::Status own) {
+void Node::Impl::tell_diary(core::Status own) {
     if (!core_ || leaving_) return;
     // watch_volume() logs this one at once, with its figures.
     if (const auto alarm = alarm_of(volume_)) std::erase(own.alarms, *alarm);
@@ -225,7 +225,7 @@ void Node::Impl::turn() {
         source_.on_ask(from, ask, monotonic_now());
     }
     // What they wait for is in the snapshot, and will not be executed here.
-    if (turn.snapshot && leaving_) clients_.fail(api::Failure::Kind::shutting_down);
+    if (turn.snapshot && leaving_) clients_.fail(core::Failure::Kind::shutting_down);
     if (turn.snapshot && !leaving_ && may_take(*turn.snapshot)) {
         return begin_anew_from(std::move(*turn.snapshot));
     }
@@ -238,12 +238,12 @@ void Node::Impl::turn() {
 void Node::Impl::note_schemas(const statemachine::Machine& machine) {
     auto all = machine.schemas();
     using All = const std::vector<statemachine::Ptr<statemachine::Schema>>;
-    api::Gateway::Schemas fresh = all.empty() ? nullptr : std::make_shared<All>(std::move(all));
+    core::Gateway::Schemas fresh = all.empty() ? nullptr : std::make_shared<All>(std::move(all));
     const std::lock_guard lock(schemas_mutex_);
     schemas_.swap(fresh);  // The old ones are freed outside the lock.
 }
 
-api::Gateway::Schemas Node::Impl::schemas() const {
+core::Gateway::Schemas Node::Impl::schemas() const {
     const std::lock_guard lock(schemas_mutex_);
     return schemas_;
 }
@@ -254,7 +254,7 @@ void Node::Impl::note_history() {
     if (founded_at == 0 || history_id() != 0) return;
     state_wanted_ = globals().applied;  // So the directory tells of which founding it is.
     const auto hash = hash64(identity_.cluster_id, static_cast<std::uint64_t>(founded_at));
-    history_id_.store(static_cast<api::HistoryId>(hash >> 32U) | 1U, std::memory_order_relaxed);
+    history_id_.store(static_cast<core::HistoryId>(hash >> 32U) | 1U, std::memory_order_relaxed);
 }
 
 void Node::Impl::release(std::vector<core::Outgoing> messages) {
@@ -313,58 +313,60 @@ bool Node::Impl::writer_may_rest() {
 
 // ---- The doors, on the core thread --------------------------------------------------------------
 
-void Node::Impl::submit(api::Submission&& submission, std::function<void(api::SubmitResult)> done) {
+void Node::Impl::submit(core::Submission&& submission,
+                        std::function<void(core::SubmitResult)> done) {
     if (holds_requests(submission.timeout)) {
         const auto timeout = submission.timeout;
         return lobby_.hold(timeout, [this, submission = std::move(submission),
                                      done = std::move(done)](auto left) mutable {
-            if (!left) return done(api::Failure{unavailable()});
+            if (!left) return done(core::Failure{unavailable()});
             submission.timeout = *left;
             submit(std::move(submission), std::move(done));
         });
     }
-    if (!core_ || cannot_write() || is_left_behind()) return done(api::Failure{unavailable()});
+    if (!core_ || cannot_write() || is_left_behind()) return done(core::Failure{unavailable()});
     const std::uint64_t ticket = clients_.await(std::move(done));
     core_->submit(ticket, std::move(submission));
 }
 
-void Node::Impl::read(const api::ReadOptions& options, api::Query query) {
+void Node::Impl::read(const core::ReadOptions& options, core::Query query) {
     // Only a read that is content with any state is served from one that is empty or stands still.
     const bool takes_any =
         options.stale && options.min_revision <= globals().applied && !options.watches;
-    if (takes_any && lacks_state()) return query(nullptr, api::Failure{unavailable()});
+    if (takes_any && lacks_state()) return query(nullptr, core::Failure{unavailable()});
     if (holds_requests(options.timeout) && !takes_any) {
         return lobby_.hold(options.timeout,
                            [this, later = options, query = std::move(query)](auto left) mutable {
-                               if (!left) return query(nullptr, api::Failure{unavailable()});
+                               if (!left) return query(nullptr, core::Failure{unavailable()});
                                later.timeout = *left;
                                read(later, std::move(query));
                            });
     }
     if (!core_ || (options.stale && lacks_state()) || (is_left_behind() && !takes_any))
-        return query(nullptr, api::Failure{unavailable()});
+        return query(nullptr, core::Failure{unavailable()});
     core_->read(clients_.await_read(options, std::move(query), takes_any), options);
 }
 
 void Node::Impl::keep_alive(statemachine::SessionId session, statemachine::Caller caller,
                             std::chrono::milliseconds timeout,
-                            std::function<void(api::KeepAliveResult)> done) {
-    if (!core_) return done(api::Failure{unavailable()});
+                            std::function<void(core::KeepAliveResult)> done) {
+    if (!core_) return done(core::Failure{unavailable()});
     const std::uint64_t ticket = clients_.await(std::move(done));
     core_->keep_alive(ticket, session, static_cast<std::uint64_t>(timeout.count()),
                       std::move(caller));
 }
 
 void Node::Impl::leases(std::vector<statemachine::SessionId> sessions,
-                        std::chrono::milliseconds patience, std::function<void(api::Leases)> done) {
+                        std::chrono::milliseconds patience,
+                        std::function<void(core::Leases)> done) {
     if (!core_) return done({});
     const std::uint64_t ticket = clients_.await(std::move(done));
     core_->leases(ticket, std::move(sessions), static_cast<std::uint64_t>(patience.count()));
 }
 
-void Node::Impl::hand_over(api::HandOverWish wish, std::chrono::milliseconds timeout,
-                           std::function<void(api::HandOverResult)> done) {
-    if (!core_) return done(api::Failure{unavailable()});
+void Node::Impl::hand_over(core::HandOverWish wish, std::chrono::milliseconds timeout,
+                           std::function<void(core::HandOverResult)> done) {
+    if (!core_) return done(core::Failure{unavailable()});
     const std::uint64_t ticket = clients_.await(std::move(done));
     core_->hand_over(ticket, wish, static_cast<std::uint64_t>(timeout.count()));
 }
@@ -373,10 +375,10 @@ void Node::Impl::begin_rise() {
     if (core_) core_->begin_rise();
 }
 
-api::Failure::Kind Node::Impl::unavailable() const {
-    if (leaving_) return api::Failure::Kind::shutting_down;
-    return cannot_write() || is_left_behind() ? api::Failure::Kind::overloaded
-                                              : api::Failure::Kind::no_leader;
+core::Failure::Kind Node::Impl::unavailable() const {
+    if (leaving_) return core::Failure::Kind::shutting_down;
+    return cannot_write() || is_left_behind() ? core::Failure::Kind::overloaded
+                                              : core::Failure::Kind::no_leader;
 }
 
 // A founding or an installation that takes longer than a moment sends clients on at once.
@@ -394,8 +396,8 @@ std::string Node::Impl::why_beginning() const {
                      : "waiting to connect to all initial members";
 }
 
-api::Status Node::Impl::status() const {
-    api::Status status;
+core::Status Node::Impl::status() const {
+    core::Status status;
     if (core_) {
         status = core_->status();
         if (is_beginning() && std::exchange(status.ready, false)) {
@@ -439,7 +441,7 @@ api::Status Node::Impl::status() const {
     status.removed = globals().removed;
     status.next_member = globals().next_member;
     status.claimable_from = globals().claimable_from;
-    for (api::MemberView& view : status.members) {
+    for (core::MemberView& view : status.members) {
         view.is_connected =
             view.member.id == identity_.member || peers_->connected({view.member.id});
         view.has_dialled = peers_->has_dialled({view.member.id});
@@ -477,7 +479,7 @@ void Node::announce_stop() {
 }
 void Node::stop() { impl_->stop(); }
 
-void Node::submit(api::Submission submission, std::function<void(api::SubmitResult)> done) {
+void Node::submit(core::Submission submission, std::function<void(core::SubmitResult)> done) {
     impl_->enter([this, submission = std::move(submission), done = std::move(done)]() mutable {
         impl_->submit(std::move(submission), std::move(done));
     });
@@ -490,7 +492,7 @@ void Node::submit_all(std::vector<Submit> submits) {
     });
 }
 
-void Node::read(api::ReadOptions options, api::Query query) {
+void Node::read(core::ReadOptions options, core::Query query) {
     impl_->enter([this, options, query = std::move(query)]() mutable {
         impl_->read(options, std::move(query));
     });
@@ -504,7 +506,7 @@ void Node::read_all(std::vector<Read> reads) {
 
 void Node::keep_alive(statemachine::SessionId session, statemachine::Caller caller,
                       std::chrono::milliseconds timeout,
-                      std::function<void(api::KeepAliveResult)> done) {
+                      std::function<void(core::KeepAliveResult)> done) {
     impl_->enter(
         [this, session, caller = std::move(caller), timeout, done = std::move(done)]() mutable {
             impl_->keep_alive(session, std::move(caller), timeout, std::move(done));
@@ -512,22 +514,22 @@ void Node::keep_alive(statemachine::SessionId session, statemachine::Caller call
 }
 
 void Node::leases(std::vector<statemachine::SessionId> sessions, std::chrono::milliseconds patience,
-                  std::function<void(api::Leases)> done) {
+                  std::function<void(core::Leases)> done) {
     impl_->enter(
         [this, sessions = std::move(sessions), patience, done = std::move(done)]() mutable {
             impl_->leases(std::move(sessions), patience, std::move(done));
         });
 }
 
-void Node::hand_over(api::HandOverWish wish, std::chrono::milliseconds timeout,
-                     std::function<void(api::HandOverResult)> done) {
+void Node::hand_over(core::HandOverWish wish, std::chrono::milliseconds timeout,
+                     std::function<void(core::HandOverResult)> done) {
     impl_->enter([this, wish, timeout, done = std::move(done)]() mutable {
         impl_->hand_over(wish, timeout, std::move(done));
     });
 }
 
 void Node::backup(statemachine::Revision least, std::chrono::milliseconds timeout,
-                  std::function<void(api::BackupResult)> done) {
+                  std::function<void(core::BackupResult)> done) {
     impl_->enter([this, least, timeout, done = std::move(done)]() mutable {
         impl_->backup(least, timeout, std::move(done));
     });
@@ -537,7 +539,7 @@ void Node::begin_rise() {
     impl_->enter([this] { impl_->begin_rise(); });
 }
 
-void Node::status(std::function<void(api::Status)> done) {
+void Node::status(std::function<void(core::Status)> done) {
     impl_->enter([this, done = std::move(done)] { done(impl_->status()); });
 }
 
@@ -547,12 +549,12 @@ std::shared_ptr<void> Node::subscribe(std::function<void(Changes)> sink) {
     return shared;
 }
 
-api::Gateway::Schemas Node::schemas() const { return impl_->schemas(); }
+core::Gateway::Schemas Node::schemas() const { return impl_->schemas(); }
 statemachine::Ptr<statemachine::AccessBook> Node::access() const { return impl_->access(); }
 std::uint64_t Node::applied() const { return impl_->applied(); }
 statemachine::FormatLevel Node::level() const { return impl_->level(); }
 statemachine::TimeMs Node::time() const { return impl_->time(); }
 std::uint16_t Node::leader() const { return impl_->leader(); }
-api::HistoryId Node::history_id() const { return impl_->history_id(); }
+core::HistoryId Node::history_id() const { return impl_->history_id(); }
 
 }  // namespace gavel::daemon

@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
-#include "core/gateway.h"
 #include "base/address.h"
 #include "base/result.h"
 #include "core/core.h"
+#include "core/gateway.h"
 #include "daemon/peers/address_book.h"
 #include "daemon/peers/peer_tls.h"
 #include "paxos/options.h"
@@ -28,7 +28,7 @@ namespace gavel::daemon {
 // A fresh member of a cluster of several does not vote, and answers no one, before it has shaken
 // hands with every initial member and pinned their incarnations: a directory that was wiped and
 // made anew cannot come back as an acceptor that forgot its promises.
-class Node final : public api::Gateway {
+class Node final : public core::Gateway {
 public:
     struct Options {
         std::vector<statemachine::Member> initial_members{};
@@ -45,7 +45,8 @@ public:
         core::Core::Limits limits{};
         statemachine::Limits state_limits{};
         std::set<paxos::Slot> skipped_slots{};  // As Core::Config::skipped.
-        bool begins_by_clock = true;            // As a founder; false: at slot 1 (core/membership/founding.h).
+        bool begins_by_clock =
+            true;  // As a founder; false: at slot 1 (core/membership/founding.h).
         // Until the state has access control, nobody but an operator at the socket is served.
         bool requires_access{};
         bool joins_with_access{};                                // Likewise, until it has a state.
@@ -55,7 +56,7 @@ public:
         // Called once, on the core thread: this member was removed from the cluster and has to end.
         std::function<void()> on_removed{};
         // Called on the core thread, a few times per second for as long as the loop turns.
-        std::function<void(const api::Status&)> alive{};
+        std::function<void(const core::Status&)> alive{};
         // Likewise: the alarms of TLS and audit, which it tells the other members with its own.
         std::function<std::vector<Alarm>()> other_alarms{};
         // Those of the audit alone, for the log. TLS logs its own.
@@ -82,21 +83,21 @@ public:
     // shutting_down. A commit of the state may go on until the node is destroyed.
     void stop();
 
-    void submit(api::Submission submission, std::function<void(api::SubmitResult)> done) override;
+    void submit(core::Submission submission, std::function<void(core::SubmitResult)> done) override;
     void submit_all(std::vector<Submit> submits) override;
-    void read(api::ReadOptions options, api::Query query) override;
+    void read(core::ReadOptions options, core::Query query) override;
     void read_all(std::vector<Read> reads) override;
     void keep_alive(statemachine::SessionId session, statemachine::Caller caller,
                     std::chrono::milliseconds timeout,
-                    std::function<void(api::KeepAliveResult)> done) override;
+                    std::function<void(core::KeepAliveResult)> done) override;
     void leases(std::vector<statemachine::SessionId> sessions, std::chrono::milliseconds patience,
-                std::function<void(api::Leases)> done) override;
-    void hand_over(api::HandOverWish wish, std::chrono::milliseconds timeout,
-                   std::function<void(api::HandOverResult)> done) override;
+                std::function<void(core::Leases)> done) override;
+    void hand_over(core::HandOverWish wish, std::chrono::milliseconds timeout,
+                   std::function<void(core::HandOverResult)> done) override;
     void begin_rise() override;
-    void status(std::function<void(api::Status)> done) override;
+    void status(std::function<void(core::Status)> done) override;
     void backup(statemachine::Revision least, std::chrono::milliseconds timeout,
-                std::function<void(api::BackupResult)> done) override;
+                std::function<void(core::BackupResult)> done) override;
     std::shared_ptr<void> subscribe(std::function<void(Changes)> sink) override;
     Schemas schemas() const override;
     statemachine::Ptr<statemachine::AccessBook> access() const override;
@@ -104,7 +105,7 @@ public:
     statemachine::FormatLevel level() const override;
     statemachine::TimeMs time() const override;
     std::uint16_t leader() const override;
-    api::HistoryId history_id() const override;
+    core::HistoryId history_id() const override;
 
 private:
     class Impl;

@@ -61,7 +61,7 @@ void Node::Impl::tend_first_access() {
     enables_access_ = true;
     // This member's state may lack what the others have stored.
     read({.timeout = std::chrono::seconds(5)},
-         [this](const statemachine::Machine* state, std::optional<api::Failure>) {
+         [this](const statemachine::Machine* state, std::optional<core::Failure>) {
              is_known_unused_ = state != nullptr && is_unused();
              enables_access_ = false;
          });
@@ -74,9 +74,9 @@ void Node::Impl::enable_first_access() {
     submit({.command = statemachine::ChangeAccess{change},
             .timeout = std::chrono::seconds(5),
             .caller = {.by = statemachine::Caller::By::socket}},
-           [this](const api::SubmitResult& result) {
+           [this](const core::SubmitResult& result) {
                enables_access_ = false;
-               const auto* executed = std::get_if<api::Executed>(&result);
+               const auto* executed = std::get_if<core::Executed>(&result);
                const auto* changed =
                    executed != nullptr
                        ? std::get_if<statemachine::AccessChanged>(&executed->outcome)
@@ -85,7 +85,7 @@ void Node::Impl::enable_first_access() {
            });
 }
 
-void Node::Impl::add_access_to(api::Status& status) const {
+void Node::Impl::add_access_to(core::Status& status) const {
     if (!is_closed() || !std::exchange(status.ready, false)) return;
     status.not_ready_reason =
         "waiting for access control to be enabled and anonymous access to be restricted";

@@ -94,8 +94,8 @@ void Node::Impl::tend_addresses() {
                      });
 }
 
-void Node::Impl::add_addresses_to(api::Status& status) const {
-    for (api::MemberView& view : status.members) {
+void Node::Impl::add_addresses_to(core::Status& status) const {
+    for (core::MemberView& view : status.members) {
         if (const auto present = book_.present(view.member.id, globals()))
             view.member.peer_address = to_string(*present);
     }

@@ -8,7 +8,7 @@
 namespace gavel::daemon {
 
 // Held by an HTTP thread. The member may end before: then there is nothing more to be read.
-class Node::Impl::OpenBackup final : public api::Backup {
+class Node::Impl::OpenBackup final : public core::Backup {
 public:
     OpenBackup(Impl& node, std::shared_ptr<BackupWriter> writer)
         : node_(node), writer_(std::move(writer)) {}
@@ -35,8 +35,8 @@ private:
 };
 
 void Node::Impl::backup(statemachine::Revision least, std::chrono::milliseconds timeout,
-                        std::function<void(api::BackupResult)> done) {
-    if (!core_ || lacks_state()) return done(api::Failure{unavailable()});
+                        std::function<void(core::BackupResult)> done) {
+    if (!core_ || lacks_state()) return done(core::Failure{unavailable()});
     const bool is_full = volume_ == VolumeIs::full || volume_ == VolumeIs::full_for_the_state;
     // Of a state from nothing there is no copy.
     waiting_backups_.push_back({.least = std::max<statemachine::Revision>(least, 1),
@@ -52,11 +52,11 @@ void Node::Impl::serve_backups() {
     for (auto& waiting : std::exchange(waiting_backups_, {})) {
         if (Clock::now() >= waiting.wished_until) waiting.wished = 0;
         if (!core_ || leaving_) {
-            waiting.done(api::Failure{unavailable()});
+            waiting.done(core::Failure{unavailable()});
         } else if (disk_.durable_applied() >= std::max(waiting.least, waiting.wished)) {
             auto snapshot = disk_.snapshot();
             if (snapshot == nullptr) {
-                waiting.done(api::Failure{api::Failure::Kind::overloaded});
+                waiting.done(core::Failure{core::Failure::Kind::overloaded});
                 continue;
             }
             const BackupHeader header{.format_level = snapshot->level(),
@@ -72,7 +72,7 @@ void Node::Impl::serve_backups() {
             log::write(log::backup, {{"slot", header.applied}});
             waiting.done(std::make_shared<OpenBackup>(*this, std::move(writer)));
         } else if (Clock::now() >= waiting.deadline) {
-            waiting.done(api::Failure{api::Failure::Kind::timed_out});
+            waiting.done(core::Failure{core::Failure::Kind::timed_out});
         } else {
             waiting_backups_.push_back(std::move(waiting));
         }

@@ -18,8 +18,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/membership/acquaintances.h"
 #include "core/core.h"
+#include "core/membership/acquaintances.h"
 #include "core/membership/founding.h"
 #include "core/snapshot/snapshot_source.h"
 #include "daemon/node/backup.h"
@@ -56,30 +56,30 @@ public:
     // From any thread: runs on the core thread, together with whatever else came meanwhile.
     void enter(std::function<void()> call) { clients_.enter(std::move(call)); }
 
-    void submit(api::Submission&& submission, std::function<void(api::SubmitResult)> done);
-    void read(const api::ReadOptions& options, api::Query query);
+    void submit(core::Submission&& submission, std::function<void(core::SubmitResult)> done);
+    void read(const core::ReadOptions& options, core::Query query);
     void keep_alive(statemachine::SessionId session, statemachine::Caller caller,
                     std::chrono::milliseconds timeout,
-                    std::function<void(api::KeepAliveResult)> done);
+                    std::function<void(core::KeepAliveResult)> done);
     void leases(std::vector<statemachine::SessionId> sessions, std::chrono::milliseconds patience,
-                std::function<void(api::Leases)> done);
-    void hand_over(api::HandOverWish wish, std::chrono::milliseconds timeout,
-                   std::function<void(api::HandOverResult)> done);
+                std::function<void(core::Leases)> done);
+    void hand_over(core::HandOverWish wish, std::chrono::milliseconds timeout,
+                   std::function<void(core::HandOverResult)> done);
     void begin_rise();
-    api::Status status() const;
+    core::Status status() const;
     void backup(statemachine::Revision least, std::chrono::milliseconds timeout,
-                std::function<void(api::BackupResult)> done);
+                std::function<void(core::BackupResult)> done);
     void subscribe(std::weak_ptr<Clients::Sink> sink) { clients_.subscribe(std::move(sink)); }
 
     // From any thread.
-    api::Gateway::Schemas schemas() const;
+    core::Gateway::Schemas schemas() const;
     statemachine::Ptr<statemachine::AccessBook> access() const;
     std::uint64_t applied() const { return applied_.load(std::memory_order_relaxed); }
     bool waits_for_founders() const { return identity_.contacts.empty() && applied() == 0; }
     statemachine::FormatLevel level() const { return level_.load(std::memory_order_relaxed); }
     statemachine::TimeMs time() const;
     std::uint16_t leader() const { return leader_.load(std::memory_order_relaxed); }
-    api::HistoryId history_id() const { return history_id_.load(std::memory_order_relaxed); }
+    core::HistoryId history_id() const { return history_id_.load(std::memory_order_relaxed); }
 
     std::uint16_t peer_port = 0;
 
@@ -90,7 +90,7 @@ private:
     const statemachine::Globals& globals() const {
         return core_ ? core_->machine().globals() : machine_->globals();
     }
-    api::Failure::Kind unavailable() const;
+    core::Failure::Kind unavailable() const;
 
     // Requests that come before it has a state with a leader's start in it wait for one.
     bool is_beginning() const {
@@ -114,11 +114,11 @@ private:
     bool is_unused() const;
     void tend_first_access();
     void enable_first_access();
-    void add_access_to(api::Status& status) const;
+    void add_access_to(core::Status& status) const;
 
     // The loop.
     void tick();
-    void tell_diary(api::Status own);
+    void tell_diary(core::Status own);
     void tell_time();
     void tell_time_after_a_pause();
     statemachine::FormatLevel wanted_level() const;
@@ -161,7 +161,7 @@ private:
     bool lacks_room() const;
     bool room_is_tight() const;
     void tell_room();
-    void add_room_to(api::Status& status) const;
+    void add_room_to(core::Status& status) const;
     Room expected_room() const;  // Once the unwritten rows are committed.
     bool needs_state_size() const;
 
@@ -194,9 +194,9 @@ private:
     void follow_moves();
     void call_on_the_removed();
     void tend_addresses();
-    void add_addresses_to(api::Status& status) const;
+    void add_addresses_to(core::Status& status) const;
 
-    void tell_condition(const api::Status& own);
+    void tell_condition(const core::Status& own);
 
     // Backups.
     class OpenBackup;
@@ -205,7 +205,7 @@ private:
         statemachine::Revision wished{};  // And so much, unless that takes long.
         Clock::time_point wished_until{};
         Clock::time_point deadline{};
-        std::function<void(api::BackupResult)> done{};
+        std::function<void(core::BackupResult)> done{};
     };
     void serve_backups();
     void close_backups();
@@ -312,7 +312,7 @@ private:
 
     // No atomic shared_ptr: in libstdc++ 12 its load() is not ordered before the next store.
     mutable std::mutex schemas_mutex_;
-    api::Gateway::Schemas schemas_;
+    core::Gateway::Schemas schemas_;
     mutable std::mutex access_mutex_;
     statemachine::Ptr<statemachine::AccessBook> access_;  // Only the core thread changes it.
     std::atomic<std::uint64_t> applied_{0};
@@ -320,7 +320,7 @@ private:
     // The agreed time when the monotonic clock showed 0.
     std::atomic<statemachine::TimeMs> time_at_zero_{0};
     std::atomic<std::uint16_t> leader_{0};
-    std::atomic<api::HistoryId> history_id_{0};
+    std::atomic<core::HistoryId> history_id_{0};
     std::thread thread_;
 };
 

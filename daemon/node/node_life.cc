@@ -259,7 +259,7 @@ void Node::Impl::begin_anew_from(statemachine::Machine snapshot) {
     began_at_ = Clock::now();
     received_bytes_ += core_->snapshot_sink().bytes();
     refused_ += core_->snapshot_sink().reached().refused;
-    clients_.fail(api::Failure::Kind::no_leader);
+    clients_.fail(core::Failure::Kind::no_leader);
     source_.close();
     end_backups();  // The new state needs the room that they hold.
     core_.reset();
@@ -407,7 +407,7 @@ void Node::Impl::end_loop() {
     if (disk_.idle()) keep_last_notes();
     close_backups();
     lobby_.call_up(true);
-    clients_.fail(api::Failure::Kind::shutting_down);
+    clients_.fail(core::Failure::Kind::shutting_down);
     io_.stop();
 }
 

@@ -254,11 +254,11 @@ void Node::Impl::send(const std::vector<core::Outgoing>& messages) {
     }
 }
 
-void Node::Impl::tell_condition(const api::Status& own) {
+void Node::Impl::tell_condition(const core::Status& own) {
     if (!core_ || own.members.size() < 2 || !conditions_.is_due(own, Clock::now())) return;
     const proto::PeerMessage message =
         condition_of(own, options_.other_alarms ? options_.other_alarms() : std::vector<Alarm>());
-    for (const api::MemberView& view : own.members) peers_->send({view.member.id}, message);
+    for (const core::MemberView& view : own.members) peers_->send({view.member.id}, message);
     peers_->flush();
 }
 

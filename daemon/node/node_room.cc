@@ -30,7 +30,7 @@ StateCounts count_state(const core::Core& core, const Room& room) {
             .version_bytes = machine.version_bytes()};
 }
 
-void add_memory_to(api::Status& status, const MemoryPolicy& memory) {
+void add_memory_to(core::Status& status, const MemoryPolicy& memory) {
     status.state_memory_bytes = memory.state_bytes();
     status.state_memory_bytes_max = memory.state_share();
     status.memory_used_bytes = memory.tightest().used;
@@ -122,7 +122,7 @@ void Node::Impl::watch_volume() {
     const VolumeIs before = std::exchange(volume_, judge_volume());
     if (!std::exchange(was_left_behind_, is_left_behind()) && was_left_behind_) {
         // Whoever waits here for a lock or a change would wait in vain. Another member can tell.
-        clients_.fail_but_stale_reads(api::Failure::Kind::overloaded);
+        clients_.fail_but_stale_reads(core::Failure::Kind::overloaded);
         clients_.cut_watchers();
     }
     // The pages that they hold may be all the room there is. Later ones hold none meanwhile, but
@@ -245,7 +245,7 @@ void Node::Impl::tell_room() {
     core_->bound_open_bytes(std::min(room.for_open_values(), memory.for_open_values()));
 }
 
-void Node::Impl::add_room_to(api::Status& status) const {
+void Node::Impl::add_room_to(core::Status& status) const {
     status.volume_free_bytes = disk_.room().free_bytes();
     // One commit can take the state from below the alarm's threshold to its whole share.
     const Room expected = expected_room();

@@ -13,19 +13,19 @@ Bulk::Bulk(World& world) : world_(world), prng_(world.settings().seed ^ 0x6275'6
 
 void Bulk::come() {
     for (auto left = prng_.between(1, world_.settings().bulk_commands); left > 0; --left) {
-        api::Submission submission{command(), {}, std::chrono::seconds(4)};
+        core::Submission submission{command(), {}, std::chrono::seconds(4)};
         if (prng_.chance(20)) {
             submission.idempotency = {std::string(idempotency_key_bytes_max, 'k'), prng_.below(2)};
         }
         world_.member(prng_.next())
             .call([submission](core::Core& core,
-                               auto ticket) { core.submit(ticket, api::Submission(submission)); },
+                               auto ticket) { core.submit(ticket, core::Submission(submission)); },
                   [this](const core::Core*, const core::Turn::Answer* answer) {
                       if (answer == nullptr) return;
                       const auto& result = std::get<core::Turn::Submitted>(*answer).result;
-                      const auto* failure = std::get_if<api::Failure>(&result);
+                      const auto* failure = std::get_if<core::Failure>(&result);
                       if (failure == nullptr) return world_.counters().count("bulk executed");
-                      expect(failure->kind != api::Failure::Kind::unreadable,
+                      expect(failure->kind != core::Failure::Kind::unreadable,
                              "a command within its limits can be decoded");
                   });
     }

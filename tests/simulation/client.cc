@@ -134,7 +134,7 @@ void Client::put(const std::string& key) {
                                             .precondition = precondition(input),
                                             .guard = guard()},
             .done =
-                [this, key, call](const api::Executed& executed) {
+                [this, key, call](const core::Executed& executed) {
                     if (std::holds_alternative<statemachine::KeyPut>(executed.outcome)) {
                         key_revisions_[key] = executed.revision;
                     }
@@ -153,14 +153,14 @@ void Client::remove(const std::string& key) {
     submit({.command =
                 statemachine::DeleteKey{
                     .key = key, .precondition = precondition(input), .guard = guard()},
-            .done = [this, call](const api::Executed& executed) { finish_key(call, executed); },
+            .done = [this, call](const core::Executed& executed) { finish_key(call, executed); },
             .gave_up =
                 [this, call](bool may_be_done) {
                     if (!may_be_done) world_.histories().keys.forget(call);
                 }});
 }
 
-void Client::finish_key(std::size_t call, const api::Executed& executed) {
+void Client::finish_key(std::size_t call, const core::Executed& executed) {
     auto& keys = world_.histories().keys;
     const Time now = world_.schedule().now();
     using namespace statemachine;
@@ -200,7 +200,7 @@ void Client::act_on_the_past() {
 // What it changes is compared by the observer.
 void Client::change(statemachine::Command command) {
     submit({.command = std::move(command),
-            .done = [](const api::Executed&) {},
+            .done = [](const core::Executed&) {},
             .gave_up = [](bool) {}});
 }
 
@@ -240,7 +240,7 @@ void Client::open_session() {
              statemachine::OpenSession{"c" + std::to_string(number_), ttl,
                                        static_cast<std::int64_t>(settings.lock_delay_ms), ""},
          .done =
-             [this, sent](const api::Executed& executed) {
+             [this, sent](const core::Executed& executed) {
                  const auto* opened = std::get_if<statemachine::SessionOpened>(&executed.outcome);
                  expect(opened != nullptr, "a session is opened");
                  on_session(opened->session, sent + world_.settings().session_ttl_ms * millisecond);
@@ -283,7 +283,7 @@ void Client::keep_alive(SessionId id) {
             [this, id, ttl, sent, call, forget](const core::Core&,
                                                 const core::Turn::Answer& answer) -> Copied {
                 const auto* kept =
-                    std::get_if<api::KeptAlive>(&std::get<core::Turn::KeptAlive>(answer).result);
+                    std::get_if<core::KeptAlive>(&std::get<core::Turn::KeptAlive>(answer).result);
                 if (kept == nullptr) return forget;
                 return [this, id, ttl, sent, call, found = kept->found] {
                     auto& sessions = world_.histories().sessions;
@@ -345,7 +345,7 @@ void Client::end_session() {
     };
     submit({.command = statemachine::EndSession{session.id},
             .done =
-                [this, session, calls, call, lapses](const api::Executed& executed) {
+                [this, session, calls, call, lapses](const core::Executed& executed) {
                     const Time then = world_.schedule().now();
                     // Ended, but what it held is freed by and by.
                     const bool ending =
@@ -384,7 +384,7 @@ void Client::submit(Operation operation) {
 }
 
 void Client::attempt(const std::shared_ptr<Operation>& operation) {
-    const api::Submission submission{operation->command, operation->key, timeout()};
+    const core::Submission submission{operation->command, operation->key, timeout()};
     if (operation->key && !world_.is_healed() &&
         more_.chance(world_.settings().duplicated_percent)) {
         operation->may_be_done = true;
@@ -392,7 +392,7 @@ void Client::attempt(const std::shared_ptr<Operation>& operation) {
     }
     connection_.send(
         [submission](core::Core& core, std::uint64_t ticket) {
-            core.submit(ticket, api::Submission(submission));
+            core.submit(ticket, core::Submission(submission));
         },
         [this, operation](const core::Core&, const core::Turn::Answer& answer) -> Copied {
             const auto& result = std::get<core::Turn::Submitted>(answer).result;
@@ -403,7 +403,7 @@ void Client::attempt(const std::shared_ptr<Operation>& operation) {
 }
 
 // As a proxy does that retries on its own. The copy may arrive before the request or long after it.
-void Client::deliver_duplicate(const api::Submission& submission) {
+void Client::deliver_duplicate(const core::Submission& submission) {
     const Time delay = more_.below(more_.chance(50) ? 4 * world_.settings().think : 5 * second);
     world_.schedule().after(delay, [this, submission] {
         if (world_.is_healed()) return;
@@ -411,7 +411,7 @@ void Client::deliver_duplicate(const api::Submission& submission) {
         world_.member(more_.next())
             .call(
                 [submission](core::Core& core, std::uint64_t ticket) {
-                    core.submit(ticket, api::Submission(submission));
+                    core.submit(ticket, core::Submission(submission));
                 },
                 [](const core::Core*, const core::Turn::Answer*) {});
     });
@@ -433,9 +433,9 @@ void Client::on_expired(const std::shared_ptr<Operation>& operation,
 }
 
 void Client::on_result(const std::shared_ptr<Operation>& operation,
-                       const std::optional<api::SubmitResult>& result) {
+                       const std::optional<core::SubmitResult>& result) {
     // Asked of a member that was removed meanwhile: nothing was done.
-    const auto* executed = result ? std::get_if<api::Executed>(&*result) : nullptr;
+    const auto* executed = result ? std::get_if<core::Executed>(&*result) : nullptr;
     const bool too_old = executed != nullptr &&
                          std::holds_alternative<statemachine::RequestTooOld>(executed->outcome);
     if (executed != nullptr && !too_old) {
@@ -455,8 +455,8 @@ void Client::on_result(const std::shared_ptr<Operation>& operation,
         if (operation->key && prng_.chance(15)) ask_again(*operation, *executed);
         return next();
     }
-    const bool unknown = !too_old && (!result || std::get<api::Failure>(*result).kind ==
-                                                     api::Failure::Kind::outcome_unknown);
+    const bool unknown = !too_old && (!result || std::get<core::Failure>(*result).kind ==
+                                                     core::Failure::Kind::outcome_unknown);
     operation->may_be_done = operation->may_be_done || unknown;
     const bool may_repeat = operation->key || !operation->may_be_done;
     if (operation->attempts > 0) --operation->attempts;
@@ -503,7 +503,7 @@ bool Client::had_all(const statemachine::Command& command, const statemachine::L
 
 // Be it the first answer or that of a repeat.
 void Client::check_grant(const statemachine::Command& command,
-                         const api::Executed& executed) const {
+                         const core::Executed& executed) const {
     if (executed.over) world_.counters().count("repeat told that what it was given is over");
     const auto* granted = std::get_if<statemachine::LockGranted>(&executed.outcome);
     if (granted == nullptr || !is_acquire(command)) return;
@@ -512,8 +512,8 @@ void Client::check_grant(const statemachine::Command& command,
 }
 
 // Repeats are answered alike, but for what was given for a time that is over.
-void Client::check_repeat(const Operation& operation, const api::Executed& first,
-                          const api::Executed& again) const {
+void Client::check_repeat(const Operation& operation, const core::Executed& first,
+                          const core::Executed& again) const {
     using namespace statemachine;
     check_grant(operation.command, again);
     const auto* granted = std::get_if<LockGranted>(&first.outcome);
@@ -544,15 +544,15 @@ void Client::check_repeat(const Operation& operation, const api::Executed& first
 }
 
 // The same request again, long after its answer: it does nothing.
-void Client::ask_again(const Operation& operation, const api::Executed& first) {
-    const api::Submission submission{operation.command, operation.key, timeout()};
+void Client::ask_again(const Operation& operation, const core::Executed& first) {
+    const core::Submission submission{operation.command, operation.key, timeout()};
     connection_.send(
         [submission](core::Core& core, std::uint64_t ticket) {
-            core.submit(ticket, api::Submission(submission));
+            core.submit(ticket, core::Submission(submission));
         },
         [this, first, operation](const core::Core&, const core::Turn::Answer& answer) -> Copied {
             const auto& result = std::get<core::Turn::Submitted>(answer).result;
-            const auto* executed = std::get_if<api::Executed>(&result);
+            const auto* executed = std::get_if<core::Executed>(&result);
             if (executed == nullptr ||
                 std::holds_alternative<statemachine::RequestTooOld>(executed->outcome) ||
                 std::holds_alternative<statemachine::IdempotencyKeyExpired>(executed->outcome)) {
@@ -568,7 +568,7 @@ void Client::ask_again(const Operation& operation, const api::Executed& first) {
 void Client::read(bool stale, std::function<Copied(const core::Core&)> copy, unsigned attempts) {
     const bool unconfirmed =
         stale || world_.settings().sabotage == Sabotage::reads_are_not_confirmed;
-    const api::ReadOptions options{
+    const core::ReadOptions options{
         .stale = unconfirmed, .min_revision = stale ? seen_revision_ : 0, .timeout = timeout()};
     const auto again = [this, stale, copy, attempts] {
         if (attempts == 0 && !finishing_) return next();

@@ -56,7 +56,7 @@ private:
         unsigned attempts{};
         unsigned resends{3};  // Under a new key, after one has expired.
         bool may_be_done{};   // An attempt of unknown outcome was made.
-        std::function<void(const api::Executed&)> done{};
+        std::function<void(const core::Executed&)> done{};
         // It will not be asked again. False: it was never done.
         std::function<void(bool may_be_done)> gave_up{};
     };
@@ -82,7 +82,7 @@ private:
     void remove(const std::string& key);
     linearizability::Register::Input conditional(linearizability::Register::Input input,
                                                  const std::string& key);
-    void finish_key(std::size_t call, const api::Executed& executed);
+    void finish_key(std::size_t call, const core::Executed& executed);
 
     // Keys that transactions change together, writes under a lock, ephemeral keys
     // (client_store.cc).
@@ -94,7 +94,7 @@ private:
     void look_for_ephemeral();
     std::optional<statemachine::Guard> guard();
     void finish_store(std::size_t call, const linearizability::Store::Input& input,
-                      const api::Executed& executed);
+                      const core::Executed& executed);
     // The past. Of keys of its own where it changes any: what a roll back puts is none of the
     // values that a register is told of.
     void act_on_the_past();
@@ -125,27 +125,27 @@ private:
     void acquire(const std::map<std::string, statemachine::LockMode>& locks,
                  statemachine::Command command, std::int64_t wait);
     void on_acquired(statemachine::SessionId session, const std::vector<Asked>& asked,
-                     const api::Executed& executed);
+                     const core::Executed& executed);
     void release(const std::string& lock);
     void on_released(LockHistories::Call call, statemachine::SessionId session,
-                     const api::Executed& executed);
+                     const core::Executed& executed);
     void take_away(const std::string& lock);
     void use_own_session();
 
     // Requests.
     void submit(Operation operation);
     void attempt(const std::shared_ptr<Operation>& operation);
-    void deliver_duplicate(const api::Submission& submission);
+    void deliver_duplicate(const core::Submission& submission);
     void on_expired(const std::shared_ptr<Operation>& operation, statemachine::Revision revision,
                     statemachine::DurationMs retained);
     void on_result(const std::shared_ptr<Operation>& operation,
-                   const std::optional<api::SubmitResult>& result);
+                   const std::optional<core::SubmitResult>& result);
     bool had_all(const statemachine::Command& command, const statemachine::LockGranted& grant,
                  statemachine::Revision at) const;
-    void check_grant(const statemachine::Command& command, const api::Executed& executed) const;
-    void check_repeat(const Operation& operation, const api::Executed& first,
-                      const api::Executed& again) const;
-    void ask_again(const Operation& operation, const api::Executed& first);
+    void check_grant(const statemachine::Command& command, const core::Executed& executed) const;
+    void check_repeat(const Operation& operation, const core::Executed& first,
+                      const core::Executed& again) const;
+    void ask_again(const Operation& operation, const core::Executed& first);
     void read(bool stale, std::function<Copied(const core::Core&)> copy, unsigned attempts);
     Time random_think();
     std::chrono::milliseconds timeout() const;

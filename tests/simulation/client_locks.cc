@@ -104,7 +104,7 @@ void Client::acquire(const std::map<std::string, LockMode>& locks, statemachine:
     submit({.command = std::move(command),
             .wait_ms = static_cast<std::uint64_t>(wait),
             .done = [this, id,
-                     asked](const api::Executed& executed) { on_acquired(id, asked, executed); },
+                     asked](const core::Executed& executed) { on_acquired(id, asked, executed); },
             .gave_up =
                 [this, id, asked](bool may_be_done) {
                     for (const Asked& each : asked) {
@@ -118,7 +118,7 @@ void Client::acquire(const std::map<std::string, LockMode>& locks, statemachine:
 }
 
 void Client::on_acquired(SessionId session, const std::vector<Asked>& asked,
-                         const api::Executed& executed) {
+                         const core::Executed& executed) {
     // It had them once, and has lost one since: when that was nobody says.
     if (std::holds_alternative<statemachine::StaleToken>(executed.outcome)) return;
     auto& histories = world_.histories().locks;
@@ -167,7 +167,7 @@ void Client::release(const std::string& lock) {
                                                        by_session ? id : 0, token);
     submit({.command = command,
             .done = [this, call,
-                     id](const api::Executed& executed) { on_released(call, id, executed); },
+                     id](const core::Executed& executed) { on_released(call, id, executed); },
             .gave_up =
                 [this, call, id](bool may_be_done) {
                     if (!may_be_done) return world_.histories().locks.forget(call);
@@ -177,7 +177,7 @@ void Client::release(const std::string& lock) {
 }
 
 void Client::on_released(LockHistories::Call call, SessionId session,
-                         const api::Executed& executed) {
+                         const core::Executed& executed) {
     world_.histories().locks.answer(call, world_.schedule().now(), executed.outcome);
     const bool ended = std::holds_alternative<statemachine::SessionNotFound>(executed.outcome);
     if (ended && session_ && session_->id == session) lose_session(true);
@@ -188,12 +188,12 @@ void Client::take_away(const std::string& lock) {
     const ReleaseLock command{.name = lock, .force = true, .reason = "chaos"};
     if (std::ranges::count(locks_with_session, lock) > 0) {
         return submit(
-            {.command = command, .done = [](const api::Executed&) {}, .gave_up = [](bool) {}});
+            {.command = command, .done = [](const core::Executed&) {}, .gave_up = [](bool) {}});
     }
     const auto call = world_.histories().locks.take_away(number_, world_.schedule().now(), lock);
     submit({.command = command,
             .done =
-                [this, call](const api::Executed& executed) {
+                [this, call](const core::Executed& executed) {
                     world_.histories().locks.answer(call, world_.schedule().now(),
                                                     executed.outcome);
                 },
@@ -209,7 +209,7 @@ void Client::use_own_session() {
         const ReleaseLock release{.name = own_locks_.back(), .token = own_token_};
         own_locks_.pop_back();
         return submit(
-            {.command = release, .done = [](const api::Executed&) {}, .gave_up = [](bool) {}});
+            {.command = release, .done = [](const core::Executed&) {}, .gave_up = [](bool) {}});
     }
     const std::int64_t wait = some_wait();
     const auto ttl = static_cast<std::int64_t>(world_.settings().session_ttl_ms);
@@ -221,7 +221,7 @@ void Client::use_own_session() {
     submit({.command = std::move(command),
             .wait_ms = static_cast<std::uint64_t>(wait),
             .done =
-                [this, locks](const api::Executed& executed) {
+                [this, locks](const core::Executed& executed) {
                     const auto* granted = std::get_if<statemachine::LockGranted>(&executed.outcome);
                     const bool is_over =
                         std::holds_alternative<statemachine::StaleToken>(executed.outcome);

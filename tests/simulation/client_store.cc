@@ -100,8 +100,8 @@ void Client::transact() {
     auto& stores = world_.histories().stores;
     const std::size_t call = stores.call(number_, world_.schedule().now(), input);
     submit({.command = std::move(command),
-            .done = [this, call,
-                     input](const api::Executed& executed) { finish_store(call, input, executed); },
+            .done = [this, call, input](
+                        const core::Executed& executed) { finish_store(call, input, executed); },
             .gave_up =
                 [this, call](bool may_be_done) {
                     if (!may_be_done) world_.histories().stores.forget(call);
@@ -109,7 +109,7 @@ void Client::transact() {
 }
 
 void Client::finish_store(std::size_t call, const Store::Input& input,
-                          const api::Executed& executed) {
+                          const core::Executed& executed) {
     using Kind = statemachine::Transacted::Result::Kind;
     auto& stores = world_.histories().stores;
     if (std::holds_alternative<statemachine::StaleToken>(executed.outcome)) {
@@ -172,7 +172,7 @@ void Client::remove_store() {
         world_.histories().stores.call(number_, world_.schedule().now(), input);
     submit({.command = statemachine::DeletePrefix{.key = store_root, .guard = guard()},
             .done =
-                [this, call](const api::Executed& executed) {
+                [this, call](const core::Executed& executed) {
                     auto& stores = world_.histories().stores;
                     using namespace statemachine;
                     if (std::holds_alternative<StaleToken>(executed.outcome)) {
@@ -201,7 +201,7 @@ void Client::put_ephemeral() {
                                             .content_type = "text/plain",
                                             .session = id},
             .done =
-                [this, id, key](const api::Executed& executed) {
+                [this, id, key](const core::Executed& executed) {
                     const bool mine = session_ && session_->id == id;
                     using namespace statemachine;
                     if (std::holds_alternative<SessionNotFound>(executed.outcome)) {

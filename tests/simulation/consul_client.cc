@@ -72,8 +72,8 @@ void ConsulClient::create_session() {
 void ConsulClient::renew_session(SessionId id) {
     const Time limit = world_.settings().sure_of_session() / 4;
     const auto on_response = [this, id, lease_end = lease_end_from(world_.schedule().now())](
-                                 const api::KeepAliveResult& result) {
-        const auto* kept = std::get_if<api::KeptAlive>(&result);
+                                 const core::KeepAliveResult& result) {
+        const auto* kept = std::get_if<core::KeptAlive>(&result);
         if (kept != nullptr && session_ && session_->id == id) {
             expect(kept->found, "a Consul session lives until its lease is over");
             session_->lease_end = lease_end;
@@ -93,7 +93,7 @@ void ConsulClient::renew_session(SessionId id) {
 
 void ConsulClient::destroy_session() {
     drop_session();
-    submit(EndSession{previous_session_}, [](const api::Executed*) {});
+    submit(EndSession{previous_session_}, [](const core::Executed*) {});
 }
 
 void ConsulClient::watch_lease(SessionId id) {
@@ -165,14 +165,14 @@ void ConsulClient::transact() {
             unlocks = true;
         }
     }
-    submit(command, [this, command, unlocks](const api::Executed* executed) {
+    submit(command, [this, command, unlocks](const core::Executed* executed) {
         if (executed != nullptr) return on_transacted(command, *executed);
         // The unlock may still be executed, even after this session has locked the key again.
         if (unlocks) drop_session();
     });
 }
 
-void ConsulClient::on_transacted(const ConsulTransact& command, const api::Executed& executed) {
+void ConsulClient::on_transacted(const ConsulTransact& command, const core::Executed& executed) {
     const auto* outcome = std::get_if<ConsulTransacted>(&executed.outcome);
     const bool succeeded = outcome != nullptr && outcome->succeeded();
     for (const Operation& operation : command.operations) {
@@ -217,9 +217,9 @@ void ConsulClient::read() {
 // ---- Requests -----------------------------------------------------------------------------------
 
 void ConsulClient::submit(Command command, const Completion& completion) {
-    const api::Submission submission{.command = std::move(command), .timeout = consul_timeout};
-    const auto finish = [this, completion](const api::SubmitResult& result) {
-        const auto* executed = std::get_if<api::Executed>(&result);
+    const core::Submission submission{.command = std::move(command), .timeout = consul_timeout};
+    const auto finish = [this, completion](const core::SubmitResult& result) {
+        const auto* executed = std::get_if<core::Executed>(&result);
         // A member that was removed meanwhile responds with RequestTooOld.
         const bool failed =
             executed == nullptr || std::holds_alternative<RequestTooOld>(executed->outcome);
@@ -229,12 +229,12 @@ void ConsulClient::submit(Command command, const Completion& completion) {
     };
     connection_.send(
         [submission](core::Core& core, std::uint64_t ticket) {
-            core.submit(ticket, api::Submission(submission));
+            core.submit(ticket, core::Submission(submission));
         },
         [finish](const core::Core&, const core::Turn::Answer& answer) {
             return std::bind_front(finish, std::get<core::Turn::Submitted>(answer).result);
         },
-        [finish] { finish(api::Failure{api::Failure::Kind::outcome_unknown}); },
+        [finish] { finish(core::Failure{core::Failure::Kind::outcome_unknown}); },
         consul_response_limit);
 }
 

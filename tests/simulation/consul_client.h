@@ -27,7 +27,7 @@ public:
 private:
     using Operation = statemachine::ConsulOperation;
     // Receives null if the request failed, or if its outcome is unknown.
-    using Completion = std::function<void(const api::Executed*)>;
+    using Completion = std::function<void(const core::Executed*)>;
 
     struct Session {
         statemachine::SessionId id{};
@@ -49,7 +49,7 @@ private:
     std::string random_key();
     Operation random_operation(const std::string& key);
     void transact();
-    void on_transacted(const statemachine::ConsulTransact& command, const api::Executed& executed);
+    void on_transacted(const statemachine::ConsulTransact& command, const core::Executed& executed);
     void read();
 
     void submit(statemachine::Command command, const Completion& completion);

@@ -10,7 +10,7 @@ void Crowd::come(Member& through) {
     if (!through.is_up()) return;
     world_.counters().count("sessions abandoned at once");
     const Settings& settings = world_.settings();
-    const api::Submission open{
+    const core::Submission open{
         statemachine::OpenSession{.name = "crowd",
                                   .ttl = static_cast<std::int64_t>(settings.session_ttl_ms),
                                   .lock_delay = static_cast<std::int64_t>(settings.lock_delay_ms)},
@@ -23,12 +23,12 @@ void Crowd::come(Member& through) {
         const bool waits = prng_.chance(30);
         through.call(
             [open](core::Core& core, std::uint64_t ticket) {
-                core.submit(ticket, api::Submission(open));
+                core.submit(ticket, core::Submission(open));
             },
             [this, &through, locks, waits](const core::Core*, const core::Turn::Answer* answer) {
                 if (answer == nullptr || !through.is_up()) return;
                 const auto& result = std::get<core::Turn::Submitted>(*answer).result;
-                const auto* executed = std::get_if<api::Executed>(&result);
+                const auto* executed = std::get_if<core::Executed>(&result);
                 if (executed == nullptr) return;
                 const auto* opened = std::get_if<statemachine::SessionOpened>(&executed->outcome);
                 if (opened == nullptr) return;
@@ -43,13 +43,15 @@ void Crowd::come(Member& through) {
 
 void Crowd::lock(Member& through, const std::string& name, statemachine::SessionId session,
                  statemachine::DurationMs wait) {
-    const api::Submission acquire{
+    const core::Submission acquire{
         statemachine::AcquireLock{.name = name, .session = session, .wait = wait},
         {},
         std::chrono::milliseconds(world_.settings().request_timeout / millisecond)};
-    through.call([acquire](core::Core& core,
-                           std::uint64_t ticket) { core.submit(ticket, api::Submission(acquire)); },
-                 [](const core::Core*, const core::Turn::Answer*) {});
+    through.call(
+        [acquire](core::Core& core, std::uint64_t ticket) {
+            core.submit(ticket, core::Submission(acquire));
+        },
+        [](const core::Core*, const core::Turn::Answer*) {});
 }
 
 }  // namespace gavel::simulation

@@ -363,11 +363,12 @@ void Hardship::remove_some() {
 // ---- What is asked ------------------------------------------------------------------------------
 
 Member::Ask Hardship::write_at(const Member& member) const {
-    const api::Submission put{statemachine::PutKey{.key = "h" + std::to_string(member.id().number)},
-                              {},
-                              std::chrono::milliseconds(elections(4) / millisecond)};
+    const core::Submission put{
+        statemachine::PutKey{.key = "h" + std::to_string(member.id().number)},
+        {},
+        std::chrono::milliseconds(elections(4) / millisecond)};
     return [put](core::Core& core, std::uint64_t ticket) {
-        core.submit(ticket, api::Submission(put));
+        core.submit(ticket, core::Submission(put));
     };
 }
 
@@ -384,12 +385,12 @@ void Hardship::ask(Member& member) {
     });
 }
 
-void Hardship::on_answer(Member& member, Time asked, const api::SubmitResult& result) {
-    if (const auto* failure = std::get_if<api::Failure>(&result)) {
+void Hardship::on_answer(Member& member, Time asked, const core::SubmitResult& result) {
+    if (const auto* failure = std::get_if<core::Failure>(&result)) {
         if (asked < began_ + patience_ || !is_helpless(member.id())) return;
         // Others wait there for a leader, too.
-        if (clients_go_on_ && failure->kind == api::Failure::Kind::overloaded) return;
-        expect(failure->kind == api::Failure::Kind::no_leader,
+        if (clients_go_on_ && failure->kind == core::Failure::Kind::overloaded) return;
+        expect(failure->kind == core::Failure::Kind::no_leader,
                "a member without a majority says that there is no leader");
         return world_.counters().count("no leader, said a member without a majority");
     }

@@ -73,7 +73,7 @@ private:
 
     Member::Ask write_at(const Member& member) const;
     void ask(Member& member);
-    void on_answer(Member& member, Time asked, const api::SubmitResult& result);
+    void on_answer(Member& member, Time asked, const core::SubmitResult& result);
     void run_for(Time lasts);
     void check();
     void check(const Service& service) const;

@@ -736,7 +736,7 @@ void Member::answer(const core::Turn::Answer& answer) {
     waiting_.erase(found);
     around_.trace.line(around_.schedule.now(), id_.number, "answers", ticket, answer.index());
     if (const auto* submitted = std::get_if<core::Turn::Submitted>(&answer)) {
-        if (const auto* executed = std::get_if<api::Executed>(&submitted->result)) {
+        if (const auto* executed = std::get_if<core::Executed>(&submitted->result)) {
             around_.observer.on_answer(id_, *executed);
         }
     }

@@ -491,7 +491,7 @@ void Observer::count_reached(Seen& seen, const core::Core& core) {
 
 // ---- What clients are told ----------------------------------------------------------------------
 
-void Observer::on_answer(MemberId by, const api::Executed& answer) const {
+void Observer::on_answer(MemberId by, const core::Executed& answer) const {
     expect(answer.revision <= chosen_prefix() && answer.applied <= chosen_prefix(),
            "a client is told only of what is chosen");
     if (std::holds_alternative<statemachine::RequestTooOld>(answer.outcome)) {
@@ -508,7 +508,8 @@ void Observer::on_answer(MemberId by, const api::Executed& answer) const {
     if (answer.over) return;  // The client who knows what it was holds that to be true.
     const auto executed = outcomes_.find(answer.revision);
     Outcome outcome = answer.outcome;
-    // The answer may name another of the locks that were asked for (statemachine/deduplication/repeats.cc).
+    // The answer may name another of the locks that were asked for
+    // (statemachine/deduplication/repeats.cc).
     auto* told = std::get_if<LockRefused>(&outcome);
     if (told != nullptr && told->reason == LockRefused::Reason::held &&
         executed != outcomes_.end()) {

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "core/membership/carry_over.h"
 #include "core/core.h"
+#include "core/membership/carry_over.h"
 #include "proto/peer_message.h"
 #include "statemachine/machine.h"
 #include "tests/simulation/archive.h"
@@ -78,7 +78,7 @@ public:
     // A turn of a member ended.
     void on_turn(paxos::MemberId member, const core::Core& core, const core::Turn& turn);
     // A client is told so.
-    void on_answer(paxos::MemberId by, const api::Executed& answer) const;
+    void on_answer(paxos::MemberId by, const core::Executed& answer) const;
     // That session was granted the lock with that token by then, and had it still.
     bool was_held(const std::string& lock, statemachine::Token token,
                   statemachine::SessionId session, statemachine::Revision at) const {

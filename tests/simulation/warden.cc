@@ -99,16 +99,16 @@ Command Warden::work(SessionId session) {
 }
 
 void Warden::submit(Member& member, Command command, const Caller& caller) {
-    const api::Submission submission{
+    const core::Submission submission{
         .command = std::move(command), .timeout = std::chrono::seconds(1), .caller = caller};
     member.call(
         [submission](core::Core& core, std::uint64_t ticket) {
-            core.submit(ticket, api::Submission(submission));
+            core.submit(ticket, core::Submission(submission));
         },
         [this, caller](const core::Core*, const core::Turn::Answer* answer) {
             if (answer == nullptr) return;
             const auto& result = std::get<core::Turn::Submitted>(*answer).result;
-            const auto* executed = std::get_if<api::Executed>(&result);
+            const auto* executed = std::get_if<core::Executed>(&result);
             if (executed == nullptr) return;
             const auto* opened = std::get_if<SessionOpened>(&executed->outcome);
             if (opened == nullptr) return;
@@ -147,7 +147,7 @@ void Warden::keep_alive(Member& member, const Caller& caller, SessionId session)
             const auto& result = std::get<core::Turn::KeptAlive>(*answer).result;
             if (std::holds_alternative<Denied>(result))
                 world_.counters().count("keep-alive denied");
-            const auto* kept = std::get_if<api::KeptAlive>(&result);
+            const auto* kept = std::get_if<core::KeptAlive>(&result);
             if (kept == nullptr || !kept->found) return;
             const Observer& observer = world_.observer();
             bool may = false;

@@ -43,7 +43,7 @@ void Watcher::attach() {
         world_.schedule().after(prng_.between(1, 300) * millisecond, [this] { attach(); });
     };
     // Waits there until as much is executed as was seen elsewhere.
-    const api::ReadOptions options{
+    const core::ReadOptions options{
         .stale = true, .min_revision = since_, .timeout = std::chrono::seconds(5)};
     member.call(
         [options](core::Core& core, std::uint64_t ticket) { core.read(ticket, options); },
@@ -109,7 +109,7 @@ void Watcher::catch_up(Member& member, const Machine& machine) {
 void Watcher::read_on(Member& member, std::uint64_t attachment, const Again& again) {
     world_.schedule().after(prng_.between(1, 50) * millisecond, [this, &member, attachment, again] {
         if (attachment != attachment_ || !member.is_up()) return;
-        const api::ReadOptions options{.stale = true, .timeout = std::chrono::seconds(5)};
+        const core::ReadOptions options{.stale = true, .timeout = std::chrono::seconds(5)};
         member.call(
             [options](core::Core& core, std::uint64_t ticket) { core.read(ticket, options); },
             [this, &member, attachment, again](const core::Core* core,

@@ -263,14 +263,14 @@ void World::hand_over() {
 // At any member, and to any: also to one that is down, far behind, a learner or removed.
 void World::ask_for_a_hand_over() {
     const auto anyone = static_cast<statemachine::MemberNumber>(prng_.below(members_.size() + 1));
-    const api::HandOverWish wish{.to = anyone, .force = prng_.chance(50)};
+    const core::HandOverWish wish{.to = anyone, .force = prng_.chance(50)};
     member(prng_.next())
         .call(
             [wish](core::Core& core, std::uint64_t ticket) { core.hand_over(ticket, wish, 1'000); },
             [this, wish](const core::Core*, const core::Turn::Answer* answer) {
                 if (answer == nullptr) return;
                 const auto& result = std::get<core::Turn::HandedOver>(*answer).result;
-                const auto* led = std::get_if<api::Led>(&result);
+                const auto* led = std::get_if<core::Led>(&result);
                 if (led == nullptr) return reached_.count("hand-over on request failed");
                 expect(wish.to == 0 || led->leader_id == wish.to, "who was asked for leads");
                 reached_.count("hand-over on request done");
@@ -356,15 +356,15 @@ void World::propose(Member& at, const statemachine::ChangeMembers& change) {
             add->newest_level = statemachine::newest_level;
         }
     }
-    const api::Submission submission{asked, {}, std::chrono::seconds(4)};
+    const core::Submission submission{asked, {}, std::chrono::seconds(4)};
     at.call(
         [submission](core::Core& core, std::uint64_t ticket) {
-            core.submit(ticket, api::Submission(submission));
+            core.submit(ticket, core::Submission(submission));
         },
         [this, change](const core::Core*, const core::Turn::Answer* answer) {
             if (answer == nullptr) return;
             const auto& result = std::get<core::Turn::Submitted>(*answer).result;
-            const auto* executed = std::get_if<api::Executed>(&result);
+            const auto* executed = std::get_if<core::Executed>(&result);
             if (executed == nullptr) return;
             undecided_.erase(undecided_.find(change.based_on));
             const auto* changed = std::get_if<statemachine::MembersChanged>(&executed->outcome);

@@ -88,21 +88,21 @@ void World::demand_replacement() {
 
 void World::demand_service(Member& member) {
     const auto executed = std::make_shared<bool>(false);
-    const api::Submission submission{
+    const core::Submission submission{
         statemachine::PutKey{"last", "of " + std::to_string(member.id().number)},
         {},
         std::chrono::milliseconds(patience() / millisecond)};
     const auto answered = [executed](const core::Core*, const core::Turn::Answer* answer) {
         if (answer == nullptr) return;
         const auto& result = std::get<core::Turn::Submitted>(*answer).result;
-        *executed = *executed || std::holds_alternative<api::Executed>(result);
+        *executed = *executed || std::holds_alternative<core::Executed>(result);
     };
     const Time limit = schedule_.now() + patience();
     while (!*executed && schedule_.now() < limit) {
         // Again and again: one that refuses, being full, may not do so for long.
         member.call(
             [submission](core::Core& core, std::uint64_t ticket) {
-                core.submit(ticket, api::Submission(submission));
+                core.submit(ticket, core::Submission(submission));
             },
             answered);
         for (int waits = 0; waits < 100 && !*executed; ++waits) {

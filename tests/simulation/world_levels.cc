@@ -38,7 +38,7 @@ void World::ask_for_the_rise() {
     Member& at = member(upgrades_.next());
     if (!at.is_up() || at.program() < newest_level || at.globals().level == newest_level) return;
     const bool is_clear =
-        api::obstacles_to_rise(at.core().status(), std::chrono::seconds(2)).empty();
+        core::obstacles_to_rise(at.core().status(), std::chrono::seconds(2)).empty();
     if (!is_clear && !upgrades_.chance(20)) return;
     reached_.count(is_clear ? "rise asked for" : "rise begun beside an obstacle");
     at.begin_rise();

@@ -36,9 +36,9 @@ TEST_F(Alone, IsNotReady) {
 TEST_F(Alone, HoldsCommandsBackAndSaysThatNothingWasDone) {
     const auto result = stage.submit(3, put("k"));
     ASSERT_TRUE(result);
-    const auto* failure = std::get_if<api::Failure>(&*result);
+    const auto* failure = std::get_if<core::Failure>(&*result);
     ASSERT_NE(failure, nullptr);
-    EXPECT_EQ(failure->kind, api::Failure::Kind::no_leader);
+    EXPECT_EQ(failure->kind, core::Failure::Kind::no_leader);
 }
 
 TEST(Readiness, ComesBackWithTheLeaderAndSoDoesWhatWasHeldBack) {

@@ -181,8 +181,8 @@ void Stage::begin(Id id, statemachine::Command command, std::uint64_t timeout_ms
     settle();
 }
 
-std::optional<api::SubmitResult> Stage::submit(Id id, statemachine::Command command,
-                                               std::uint64_t timeout_ms) {
+std::optional<core::SubmitResult> Stage::submit(Id id, statemachine::Command command,
+                                                std::uint64_t timeout_ms) {
     begin(id, std::move(command), timeout_ms);
     const std::uint64_t ticket = ticket_;
     run_until([&] { return submitted_.contains(ticket); }, timeout_ms + 100);
@@ -193,7 +193,7 @@ std::optional<api::SubmitResult> Stage::submit(Id id, statemachine::Command comm
 
 bool Stage::write(Id id, std::uint64_t timeout_ms) {
     const auto result = submit(id, put("k"), timeout_ms);
-    return result && std::holds_alternative<api::Executed>(*result);
+    return result && std::holds_alternative<core::Executed>(*result);
 }
 
 std::optional<std::uint64_t> Stage::keep_alive(Id id, statemachine::SessionId session) {
@@ -203,7 +203,8 @@ std::optional<std::uint64_t> Stage::keep_alive(Id id, statemachine::SessionId se
     settle();
     run_until([&] { return kept_.contains(ticket); }, timeout_ms + 100);
     const auto found = kept_.find(ticket);
-    const auto* kept = found == kept_.end() ? nullptr : std::get_if<api::KeptAlive>(&found->second);
+    const auto* kept =
+        found == kept_.end() ? nullptr : std::get_if<core::KeptAlive>(&found->second);
     if (kept == nullptr || !kept->found) return std::nullopt;
     return static_cast<std::uint64_t>(kept->expires_in.count());
 }

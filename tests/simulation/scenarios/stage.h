@@ -73,14 +73,14 @@ public:
     statemachine::Revision applied(Id id) { return core(id).machine().applied(); }
 
     // What a client is answered there; nothing: it is not answered within its time and a little.
-    std::optional<api::SubmitResult> submit(Id id, statemachine::Command command,
-                                            std::uint64_t timeout_ms = 1'000);
+    std::optional<core::SubmitResult> submit(Id id, statemachine::Command command,
+                                             std::uint64_t timeout_ms = 1'000);
     // Without waiting for the answer.
     void begin(Id id, statemachine::Command command, std::uint64_t timeout_ms = 1'000);
     template <class Outcome>
     std::optional<Outcome> outcome(Id id, statemachine::Command command) {
         const auto result = submit(id, std::move(command));
-        const auto* done = result ? std::get_if<api::Executed>(&*result) : nullptr;
+        const auto* done = result ? std::get_if<core::Executed>(&*result) : nullptr;
         const auto* found = done == nullptr ? nullptr : std::get_if<Outcome>(&done->outcome);
         return found == nullptr ? std::nullopt : std::optional(*found);
     }
@@ -126,8 +126,8 @@ private:
     paxos::Tick now_{1'000};
     statemachine::TimeMs wall_ = 1'700'000'000'000;
     std::uint64_t ticket_ = 0;
-    std::map<std::uint64_t, api::SubmitResult> submitted_;
-    std::map<std::uint64_t, api::KeepAliveResult> kept_;
+    std::map<std::uint64_t, core::SubmitResult> submitted_;
+    std::map<std::uint64_t, core::KeepAliveResult> kept_;
 };
 
 // The protocol's message of that kind, if it is one.

@@ -83,7 +83,7 @@ TEST(BackupResource, NeedsNoLeaderWhenItMayBeStale) {
     EXPECT_TRUE(desk.gateway.reads.empty());
     EXPECT_EQ(desk.gateway.backups_asked.at(0), 0U);
 
-    desk.gateway.failure = Failure{Failure::Kind::no_leader};
+    desk.gateway.failure = core::Failure{core::Failure::Kind::no_leader};
     const auto call = desk.get("/v1/backup");
     EXPECT_EQ(call->status(), 503U);
     EXPECT_EQ(call->code(), "no-leader");
@@ -99,7 +99,7 @@ TEST(BackupResource, HasAHeadOfItsOwn) {
 
 TEST(BackupResource, HasAHeadThatNeedsALeaderWhereTheBackupDoes) {
     Desk desk;
-    desk.gateway.failure = Failure{Failure::Kind::no_leader};
+    desk.gateway.failure = core::Failure{core::Failure::Kind::no_leader};
 
     EXPECT_EQ(desk.ask(Method::head, "/v1/backup")->status(), 503U);
     EXPECT_EQ(desk.ask(Method::head, "/v1/backup?consistency=stale")->status(), 200U);

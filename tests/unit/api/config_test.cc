@@ -298,11 +298,11 @@ TEST(KeyResource, IsPutOncePerIdempotencyKey) {
 
 TEST(KeyResource, SaysWhyTheServiceCouldNot) {
     Desk desk;
-    using Kind = Failure::Kind;
-    desk.gateway.failure = Failure{Kind::no_leader};
+    using Kind = core::Failure::Kind;
+    desk.gateway.failure = core::Failure{Kind::no_leader};
     EXPECT_EQ(desk.put("/v1/config/a", "1")->code(), "no-leader");
     EXPECT_EQ(desk.get("/v1/config/a")->field("Retry-After"), "1");
-    desk.gateway.failure = Failure{Kind::outcome_unknown};
+    desk.gateway.failure = core::Failure{Kind::outcome_unknown};
     EXPECT_EQ(desk.put("/v1/config/a", "1")->json()["retryable"], false);
     EXPECT_EQ(desk.put("/v1/config/a", "1", {{"idempotency-key", "k"}})->json()["retryable"], true);
 }

@@ -57,7 +57,7 @@ std::string FakeCall::field(std::string_view field_name) const {
 Desk::Desk(ServerOptions given, statemachine::Limits limits,
            std::vector<statemachine::Member> members)
     : options(std::move(given)), gateway(limits, std::move(members)) {
-    subscription_ = gateway.subscribe([this](const Gateway::Changes& changes) {
+    subscription_ = gateway.subscribe([this](const core::Gateway::Changes& changes) {
         if (hub.attended())
             post([this, changes] { hub.on_changes(*changes, gateway.history_id()); });
     });

@@ -63,10 +63,10 @@ public:
     void post(Task task) override { mail_.push_back(std::move(task)); }
     void post_fenced(Task task) override { mail_.push_back(std::move(task)); }
     Timer after(std::chrono::milliseconds delay, Task task) override;
-    void read_with_others(ReadOptions asked, Query query) override {
+    void read_with_others(core::ReadOptions asked, core::Query query) override {
         gateway.read(asked, std::move(query));
     }
-    void submit_with_others(Gateway::Submit&& submit) override {
+    void submit_with_others(core::Gateway::Submit&& submit) override {
         gateway.submit(std::move(submit.submission), std::move(submit.done));
     }
     void in_turn(std::size_t, Task task) override { mail_.push_back(std::move(task)); }

@@ -31,7 +31,7 @@ void expect_to_travel(const statemachine::Entry& entry) {
 
 }  // namespace
 
-class FakeGateway::FakeBackup final : public Backup {
+class FakeGateway::FakeBackup final : public core::Backup {
 public:
     explicit FakeBackup(FakeGateway& gateway) : gateway_(gateway) { ++gateway_.backups_open; }
     ~FakeBackup() override { --gateway_.backups_open; }
@@ -70,7 +70,8 @@ FakeGateway::FakeGateway(statemachine::Limits limits, std::vector<statemachine::
 
 FakeGateway::~FakeGateway() = default;
 
-void FakeGateway::submit(Submission submission, std::function<void(SubmitResult)> done) {
+void FakeGateway::submit(core::Submission submission,
+                         std::function<void(core::SubmitResult)> done) {
     const std::lock_guard lock(mutex_);
     submissions.push_back(submission);
     const Entry entry{
@@ -79,7 +80,7 @@ void FakeGateway::submit(Submission submission, std::function<void(SubmitResult)
     expect_to_travel(entry);
     if (failure) return done(*failure);
     if (refuses_what_the_level_lacks && proto::level_of(entry) > level()) {
-        return done(Failure{Failure::Kind::needs_level});
+        return done(core::Failure{core::Failure::Kind::needs_level});
     }
     EXPECT_LE(proto::level_of(entry), level()) << "command " << entry.command.index();
     if (hold_submits) return held_.push_back(std::move(done));
@@ -98,58 +99,60 @@ void FakeGateway::submit(Submission submission, std::function<void(SubmitResult)
                                     : place(several->locks.front().name, several->session)];
         // As in the core: who asked before for that session is told that it waits no more.
         if (waiter.done) {
-            waiter.done(
-                Executed{machine_.applied(), false, statemachine::LockHeld{}, machine_.applied()});
+            waiter.done(core::Executed{machine_.applied(), false, statemachine::LockHeld{},
+                                       machine_.applied()});
         }
         waiter = {std::move(done), opened};
         return;
     }
     const auto told = statemachine::told(machine_, submissions.back().command, applied);
-    done(Executed{applied.revision, applied.repeated, told.outcome, told.as_of, applied.got,
-                  told.over});
+    done(core::Executed{applied.revision, applied.repeated, told.outcome, told.as_of, applied.got,
+                        told.over});
 }
 
-void FakeGateway::read(ReadOptions options, Query query) {
+void FakeGateway::read(core::ReadOptions options, core::Query query) {
     const std::lock_guard lock(mutex_);
     reads.push_back(options);
     if (failure) return query(nullptr, failure);
     if (!options.stale) lags = false;
     if (options.min_revision > machine_.applied()) {
-        return query(nullptr, Failure{Failure::Kind::timed_out});
+        return query(nullptr, core::Failure{core::Failure::Kind::timed_out});
     }
     query(&machine_, std::nullopt);
 }
 
 void FakeGateway::keep_alive(statemachine::SessionId session, statemachine::Caller caller,
-                             std::chrono::milliseconds, std::function<void(KeepAliveResult)> done) {
+                             std::chrono::milliseconds,
+                             std::function<void(core::KeepAliveResult)> done) {
     const std::lock_guard lock(mutex_);
     if (failure) return done(*failure);
     if (const auto denied = machine_.denial_of_keep_alive(caller, session)) return done(*denied);
     const auto found = machine_.session(session);
-    done(KeptAlive{found != nullptr, std::chrono::milliseconds(found != nullptr ? found->ttl : 0),
-                   machine_.globals().leader_start});
+    done(core::KeptAlive{found != nullptr,
+                         std::chrono::milliseconds(found != nullptr ? found->ttl : 0),
+                         machine_.globals().leader_start});
 }
 
 void FakeGateway::leases(std::vector<statemachine::SessionId> sessions, std::chrono::milliseconds,
-                         std::function<void(Leases)> done) {
+                         std::function<void(core::Leases)> done) {
     const std::lock_guard lock(mutex_);
     leases_asked.push_back(sessions);
-    Leases known;
+    core::Leases known;
     for (const auto session : sessions) {
         if (lease) known.emplace(session, *lease);
     }
     done(known);
 }
 
-void FakeGateway::hand_over(HandOverWish wish, std::chrono::milliseconds,
-                            std::function<void(HandOverResult)> done) {
+void FakeGateway::hand_over(core::HandOverWish wish, std::chrono::milliseconds,
+                            std::function<void(core::HandOverResult)> done) {
     const std::lock_guard lock(mutex_);
     hand_overs.push_back(wish);
     const auto to = wish.to;
     if (failure) return done(*failure);
     status_.leader_id = to != 0 ? to : std::uint16_t{2};
     status_.ballot += 65'536;
-    done(Led{status_.leader_id, status_.ballot});
+    done(core::Led{status_.leader_id, status_.ballot});
 }
 
 statemachine::Ptr<statemachine::AccessBook> FakeGateway::access() const {
@@ -167,9 +170,9 @@ void FakeGateway::raise_level() {
                                  machine_.globals().epochs.back().number});
 }
 
-void FakeGateway::status(std::function<void(Status)> done) {
+void FakeGateway::status(std::function<void(core::Status)> done) {
     const std::lock_guard lock(mutex_);
-    Status status = status_;
+    core::Status status = status_;
     status.applied = machine_.applied();
     status.chosen = machine_.applied();
     status.epochs = machine_.globals().epochs;
@@ -179,10 +182,10 @@ void FakeGateway::status(std::function<void(Status)> done) {
     status.removed = machine_.globals().removed;
     status.next_member = machine_.globals().next_member;
     status.settled = settled.value_or(status.applied);
-    std::map<statemachine::MemberNumber, MemberView> known;
+    std::map<statemachine::MemberNumber, core::MemberView> known;
     for (const auto& epoch : status.epochs) {
         for (const auto& each : epoch.members) {
-            MemberView view = views[each.id];
+            core::MemberView view = views[each.id];
             const std::string moved_to = std::exchange(view.member, each).peer_address;
             if (!moved_to.empty()) view.member.peer_address = moved_to;
             if (view.applied) {
@@ -196,7 +199,7 @@ void FakeGateway::status(std::function<void(Status)> done) {
 }
 
 void FakeGateway::backup(statemachine::Revision least, std::chrono::milliseconds,
-                         std::function<void(BackupResult)> done) {
+                         std::function<void(core::BackupResult)> done) {
     const std::lock_guard lock(mutex_);
     backups_asked.push_back(least);
     if (failure) return done(*failure);
@@ -218,7 +221,7 @@ std::uint64_t FakeGateway::applied() const {
     return machine_.applied();
 }
 
-Gateway::Schemas FakeGateway::schemas() const {
+core::Gateway::Schemas FakeGateway::schemas() const {
     const std::lock_guard lock(mutex_);
     if (lags) return behind;
     auto all = machine_.schemas();
@@ -255,7 +258,7 @@ statemachine::SessionId FakeGateway::open_session(const std::string& name) {
         .session;
 }
 
-void FakeGateway::answer_held(const SubmitResult& result) {
+void FakeGateway::answer_held(const core::SubmitResult& result) {
     const std::lock_guard lock(mutex_);
     for (auto& done : std::exchange(held_, {})) done(result);
 }
@@ -263,7 +266,7 @@ void FakeGateway::answer_held(const SubmitResult& result) {
 void FakeGateway::end_waits(const statemachine::LockHeld& held) {
     const std::lock_guard lock(mutex_);
     for (auto& [who, waiter] : std::exchange(waiting_, {})) {
-        waiter.done(Executed{machine_.applied(), false, held, machine_.applied()});
+        waiter.done(core::Executed{machine_.applied(), false, held, machine_.applied()});
     }
 }
 
@@ -303,9 +306,9 @@ void FakeGateway::grant(const std::vector<statemachine::Event>& events) {
         const auto waiter = std::move(at->second);
         waiting_.erase(at);
         const auto opened = waiter.opened_session ? change->session : 0;
-        waiter.done(Executed{event.revision, false,
-                             statemachine::LockGranted{change->token, now, true, opened},
-                             machine_.applied()});
+        waiter.done(core::Executed{event.revision, false,
+                                   statemachine::LockGranted{change->token, now, true, opened},
+                                   machine_.applied()});
     }
 }
 

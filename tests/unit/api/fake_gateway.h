@@ -21,7 +21,7 @@ statemachine::Member a_member(std::uint16_t id,
 
 // A member of one: a real state machine behind the door that executes at once. Callbacks run under
 // its mutex, so that answers and changes reach a mailbox in one order, as from a core thread.
-class FakeGateway : public Gateway {
+class FakeGateway : public core::Gateway {
 public:
     using Entry = statemachine::Entry;
 
@@ -32,23 +32,24 @@ public:
     FakeGateway(const FakeGateway&) = delete;
     FakeGateway& operator=(const FakeGateway&) = delete;
 
-    void submit(Submission submission, std::function<void(SubmitResult)> done) override;
-    void read(ReadOptions options, Query query) override;
+    void submit(core::Submission submission, std::function<void(core::SubmitResult)> done) override;
+    void read(core::ReadOptions options, core::Query query) override;
     void keep_alive(statemachine::SessionId session, statemachine::Caller caller,
-                    std::chrono::milliseconds, std::function<void(KeepAliveResult)> done) override;
+                    std::chrono::milliseconds,
+                    std::function<void(core::KeepAliveResult)> done) override;
     void leases(std::vector<statemachine::SessionId> sessions, std::chrono::milliseconds,
-                std::function<void(Leases)> done) override;
-    void hand_over(HandOverWish wish, std::chrono::milliseconds,
-                   std::function<void(HandOverResult)> done) override;
+                std::function<void(core::Leases)> done) override;
+    void hand_over(core::HandOverWish wish, std::chrono::milliseconds,
+                   std::function<void(core::HandOverResult)> done) override;
     void begin_rise() override;
-    void status(std::function<void(Status)> done) override;
+    void status(std::function<void(core::Status)> done) override;
     void backup(statemachine::Revision least, std::chrono::milliseconds,
-                std::function<void(BackupResult)> done) override;
+                std::function<void(core::BackupResult)> done) override;
     std::shared_ptr<void> subscribe(std::function<void(Changes)> sink) override;
     std::uint64_t applied() const override;
     statemachine::FormatLevel level() const override { return level_; }
     std::uint16_t leader() const override { return status_.leader_id; }
-    HistoryId history_id() const override { return history; }
+    core::HistoryId history_id() const override { return history; }
     statemachine::TimeMs time() const override { return now; }
     Schemas schemas() const override;
     statemachine::Ptr<statemachine::AccessBook> access() const override;
@@ -65,29 +66,30 @@ public:
     // Reads still find the state as it is.
     void lag_at_level(statemachine::FormatLevel level) { level_ = level; }
     // Answers what was held.
-    void answer_held(const SubmitResult& result);
+    void answer_held(const core::SubmitResult& result);
     // The waits of everybody here end without the lock.
     void end_waits(const statemachine::LockHeld& held = {.holder = 1, .token = 1, .position = 1});
-    Status& edit_status() { return status_; }
+    core::Status& edit_status() { return status_; }
 
     // Told of everything that was executed.
     std::function<void(const Entry&, const statemachine::Applied&)> on_applied{};
-    HistoryId history = 0xc1a2b3c4;
-    bool lags{};                          // In what it knows of schemas, until a read is confirmed.
-    Schemas behind{};                     // Those that it knows then.
-    bool spares_room{};                   // As if a member had no room for a larger state.
-    std::optional<Failure> failure{};     // Of everything that follows.
-    bool hold_submits{};                  // Take them and never answer.
-    bool is_closed{};                     // It does not know yet who may do what.
-    bool refuses_what_the_level_lacks{};  // As the core does; else that fails the test.
-    bool fills = true;                    // A leader makes new sets govern, with no-ops.
-    std::map<statemachine::MemberNumber, MemberView> views{};  // What is known of the members.
-    std::optional<std::uint64_t> settled{};                    // None: all that is executed.
-    std::vector<Submission> submissions{};
-    std::vector<ReadOptions> reads{};
+    core::HistoryId history = 0xc1a2b3c4;
+    bool lags{};         // In what it knows of schemas, until a read is confirmed.
+    Schemas behind{};    // Those that it knows then.
+    bool spares_room{};  // As if a member had no room for a larger state.
+    std::optional<core::Failure> failure{};  // Of everything that follows.
+    bool hold_submits{};                     // Take them and never answer.
+    bool is_closed{};                        // It does not know yet who may do what.
+    bool refuses_what_the_level_lacks{};     // As the core does; else that fails the test.
+    bool fills = true;                       // A leader makes new sets govern, with no-ops.
+    std::map<statemachine::MemberNumber, core::MemberView>
+        views{};                             // What is known of the members.
+    std::optional<std::uint64_t> settled{};  // None: all that is executed.
+    std::vector<core::Submission> submissions{};
+    std::vector<core::ReadOptions> reads{};
     std::optional<std::chrono::milliseconds> lease{};  // Of every session; none: no leader answers.
     std::vector<std::vector<statemachine::SessionId>> leases_asked{};
-    std::vector<HandOverWish> hand_overs{};
+    std::vector<core::HandOverWish> hand_overs{};
     int rises_begun{};
     bool rises = true;  // At once, when that is begun.
     statemachine::TimeMs now = 1'700'000'000'123;
@@ -109,14 +111,14 @@ private:
     std::atomic<statemachine::FormatLevel> level_ = statemachine::first_level;
     std::uint64_t number_{};
     struct Waiter {
-        std::function<void(SubmitResult)> done{};
+        std::function<void(core::SubmitResult)> done{};
         bool opened_session{};
     };
     std::map<std::pair<std::string, statemachine::SessionId>, Waiter> waiting_{};
-    std::vector<std::function<void(SubmitResult)>> held_{};
+    std::vector<std::function<void(core::SubmitResult)>> held_{};
     std::map<int, std::function<void(Changes)>> sinks_{};
     int sinks_made_{};
-    Status status_{};
+    core::Status status_{};
 };
 
 }  // namespace gavel::api::testing

@@ -31,7 +31,7 @@ TEST_F(LeaderOverHttp, IsHandedToTheMemberThatIsNamed) {
 
     EXPECT_EQ(call->status(), 200U);
     EXPECT_EQ(call->json(), json::parse(R"({"leader_id":2,"ballot":65536})"));
-    EXPECT_THAT(desk.gateway.hand_overs, ElementsAre(HandOverWish{2}));
+    EXPECT_THAT(desk.gateway.hand_overs, ElementsAre(core::HandOverWish{2}));
 }
 
 TEST_F(LeaderOverHttp, IsHandedToAnyoneWhenNobodyIsNamed) {
@@ -39,7 +39,7 @@ TEST_F(LeaderOverHttp, IsHandedToAnyoneWhenNobodyIsNamed) {
     EXPECT_EQ(desk.post("/v1/leader", "{}")->status(), 200U);
     EXPECT_EQ(desk.post("/v1/leader", R"({"instead_of":1})")->status(), 200U);
     EXPECT_THAT(desk.gateway.hand_overs,
-                ElementsAre(HandOverWish{}, HandOverWish{}, HandOverWish{0, 1}));
+                ElementsAre(core::HandOverWish{}, core::HandOverWish{}, core::HandOverWish{0, 1}));
 }
 
 TEST_F(LeaderOverHttp, StaysWhereItIsWhenNobodyElseCanLead) {
@@ -64,17 +64,17 @@ TEST_F(LeaderOverHttp, GoesToOneThatIsAwayOnlyByForce) {
     EXPECT_EQ(call->json()["detail"], "member 3 (n3) has never been reached");
 
     EXPECT_EQ(desk.post("/v1/leader?force=true", R"({"member_id":3})")->status(), 200U);
-    EXPECT_THAT(desk.gateway.hand_overs, ElementsAre(HandOverWish{3, 0, true}));
+    EXPECT_THAT(desk.gateway.hand_overs, ElementsAre(core::HandOverWish{3, 0, true}));
 }
 
 TEST_F(LeaderOverHttp, SaysWhoLeadsWhenItDoesNotMoveInTime) {
-    desk.gateway.failure = Failure{Failure::Kind::timed_out};
+    desk.gateway.failure = core::Failure{core::Failure::Kind::timed_out};
     const auto call = desk.post("/v1/leader", R"({"member_id":2})");
     EXPECT_EQ(call->status(), 504U);
     EXPECT_EQ(call->json()["detail"],
               "member 2 has not become the leader yet; the leader is member 1");
 
-    desk.gateway.failure = Failure{Failure::Kind::no_leader};
+    desk.gateway.failure = core::Failure{core::Failure::Kind::no_leader};
     EXPECT_EQ(desk.post("/v1/leader", "")->code(), "no-leader");
 }
 

@@ -203,7 +203,7 @@ TEST(MembersUnconfirmed, AreCalledChangedOnlyByARemoval) {
     Desk desk({}, {}, {a_member(1), a_member(2), a_member(3)});
     desk.gateway.settled = 0;
     desk.remove("/v1/members/3?force=true");
-    desk.gateway.failure = Failure{Failure::Kind::shutting_down};
+    desk.gateway.failure = core::Failure{core::Failure::Kind::shutting_down};
     const auto removal = desk.remove("/v1/members/3");
     const auto promotion = desk.post("/v1/members/2/promote");
 
@@ -332,7 +332,7 @@ TEST_F(MembersOverHttp, LooksAtWhatIsDecidedBeforeItPlans) {
     desk.remove("/v1/members/3");
     EXPECT_FALSE(desk.gateway.reads.front().stale);
 
-    desk.gateway.failure = Failure{Failure::Kind::no_leader};
+    desk.gateway.failure = core::Failure{core::Failure::Kind::no_leader};
     EXPECT_EQ(desk.remove("/v1/members/2")->code(), "no-leader");
 }
 
@@ -341,7 +341,7 @@ TEST_F(MembersOverHttp, SaysSoWhenNobodyKnowsWhetherItHappened) {
     const auto call = desk.remove("/v1/members/3");
     ASSERT_EQ(call->status(), 0U);
 
-    desk.gateway.answer_held(Failure{Failure::Kind::outcome_unknown});
+    desk.gateway.answer_held(core::Failure{core::Failure::Kind::outcome_unknown});
     desk.take_mail();
 
     EXPECT_EQ(call->code(), "outcome-unknown");

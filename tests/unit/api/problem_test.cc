@@ -39,21 +39,21 @@ TEST(Problem, HasASlugOfItsOwnForEachCode) {
 }
 
 TEST(Problem, TellsWhetherAnUnknownOutcomeMayBeRepeated) {
-    const Failure failure{Failure::Kind::outcome_unknown};
+    const core::Failure failure{core::Failure::Kind::outcome_unknown};
     EXPECT_EQ(body(to_problem(failure, true))["retryable"], true);
     EXPECT_EQ(body(to_problem(failure, false))["retryable"], false);
     EXPECT_EQ(body(to_problem(failure, false))["status"], 504);
 }
 
 TEST(Problem, IsMadeOfEachFailure) {
-    using Kind = Failure::Kind;
+    using Kind = core::Failure::Kind;
     const std::pair<Kind, unsigned> expected[] = {{Kind::no_leader, 503},
                                                   {Kind::overloaded, 503},
                                                   {Kind::shutting_down, 503},
                                                   {Kind::timed_out, 504},
                                                   {Kind::outcome_unknown, 504}};
     for (const auto& [kind, status] : expected) {
-        EXPECT_EQ(to_response(to_problem(Failure{kind}, false), "r").status, status);
+        EXPECT_EQ(to_response(to_problem(core::Failure{kind}, false), "r").status, status);
     }
 }
 

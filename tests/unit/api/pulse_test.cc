@@ -160,14 +160,14 @@ TEST(Health, HasTheAlarmsOfOthersAndNamesAMissingMemberOnce) {
     using namespace std::chrono_literals;
     Desk desk({}, {}, {testing::a_member(1), testing::a_member(2), testing::a_member(3)});
     const auto& own = desk.gateway.edit_status();
-    desk.gateway.views[2] = {
-        .last_contact = 100ms,
-        .version = own.version,
-        .newest_level = statemachine::newest_level,
-        .condition = Condition{.ready = true,
-                               .leader_id = own.leader_id,
-                               .alarms = {make_alarm(AlarmCode::disk_space_low),
-                                          make_alarm_about(3, AlarmCode::member_unreachable)}}};
+    desk.gateway.views[2] = {.last_contact = 100ms,
+                             .version = own.version,
+                             .newest_level = statemachine::newest_level,
+                             .condition = core::Condition{
+                                 .ready = true,
+                                 .leader_id = own.leader_id,
+                                 .alarms = {make_alarm(AlarmCode::disk_space_low),
+                                            make_alarm_about(3, AlarmCode::member_unreachable)}}};
     desk.gateway.views[3] = {.last_contact = 20s};
 
     const json health = desk.get("/v1/health")->json();

@@ -299,9 +299,9 @@ public:
     void see_failures(Desk& desk, Method method, const std::string& target,
                       const std::string& body = "") {
         see(desk, method, target + "?nonsense=1", body);
-        desk.gateway.failure = Failure{Failure::Kind::no_leader};
+        desk.gateway.failure = core::Failure{core::Failure::Kind::no_leader};
         see(desk, method, target, body);
-        desk.gateway.failure = Failure{Failure::Kind::timed_out};
+        desk.gateway.failure = core::Failure{core::Failure::Kind::timed_out};
         see(desk, method, target, body);
         desk.gateway.failure.reset();
     }
@@ -362,9 +362,9 @@ void see_sessions_and_locks(Rounds& rounds) {
     rounds.see_failures(desk, M::get, "/v1/locks");
     rounds.see_failures(desk, M::get, "/v1/locks/a");
     rounds.see_failures(desk, M::put, "/v1/locks/a", one);
-    desk.gateway.failure = Failure{Failure::Kind::outcome_unknown};
+    desk.gateway.failure = core::Failure{core::Failure::Kind::outcome_unknown};
     rounds.see(desk, M::remove, "/v1/locks/a?session=s1");
-    desk.gateway.failure = Failure{Failure::Kind::no_leader};
+    desk.gateway.failure = core::Failure{core::Failure::Kind::no_leader};
     rounds.see(desk, M::remove, "/v1/locks/a?session=s1");
     rounds.see(desk, M::remove, "/v1/locks/a");
     rounds.see_keys(M::post, "/v1/sessions");
@@ -415,7 +415,7 @@ void see_keys_and_watches(Rounds& rounds) {
     for (const std::string path : {"/v1/watch", "/v1/events"}) {
         for (const char* query : {"?prefix=", "", "?prefix=&since=99", "?prefix=&since=1"})
             rounds.see(desk, M::get, path + query);
-        desk.gateway.failure = Failure{Failure::Kind::overloaded};
+        desk.gateway.failure = core::Failure{core::Failure::Kind::overloaded};
         rounds.see(desk, M::get, path + "?prefix=");
         desk.gateway.failure.reset();
     }
@@ -469,9 +469,9 @@ void see_history(Rounds& rounds) {
     rounds.see(desk, M::get, "/v1/config?revision=99");
     rounds.see(desk, M::post, "/v1/rollback", R"({"key":"b","to_revision":99})");
     rounds.see_failures(desk, M::get, "/v1/history");
-    desk.gateway.failure = Failure{Failure::Kind::no_leader};
+    desk.gateway.failure = core::Failure{core::Failure::Kind::no_leader};
     rounds.see(desk, M::get, "/v1/history?key=b");
-    desk.gateway.failure = Failure{Failure::Kind::timed_out};
+    desk.gateway.failure = core::Failure{core::Failure::Kind::timed_out};
     rounds.see(desk, M::get, "/v1/history?key=b");
     desk.gateway.failure.reset();
 
@@ -675,8 +675,8 @@ void see_access(Rounds& rounds) {
         rounds.see(desk, route.method, target, body, {{"idempotency-key", "another"}});
         const std::string path = target.substr(0, target.find('?'));
         rounds.see(desk, route.method, path + "?nonsense=1", body);
-        for (const auto kind : {Failure::Kind::no_leader, Failure::Kind::timed_out}) {
-            desk.gateway.failure = Failure{kind};
+        for (const auto kind : {core::Failure::Kind::no_leader, core::Failure::Kind::timed_out}) {
+            desk.gateway.failure = core::Failure{kind};
             rounds.see(desk, route.method, target, body);
         }
         Desk used({}, {}, {testing::a_member(1)});

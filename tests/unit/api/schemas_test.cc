@@ -495,8 +495,9 @@ protected:
     static constexpr std::size_t bytes_max = 32 << 20;
 
     // Their revisions count up from `first`.
-    static Gateway::Schemas schemas_at(const std::vector<std::string>& prefixes,
-                                       const std::string& text, statemachine::Revision first = 1) {
+    static core::Gateway::Schemas schemas_at(const std::vector<std::string>& prefixes,
+                                             const std::string& text,
+                                             statemachine::Revision first = 1) {
         std::vector<statemachine::Ptr<statemachine::Schema>> all;
         for (const auto& prefix : prefixes) {
             all.push_back(std::make_shared<const statemachine::Schema>(
@@ -506,7 +507,7 @@ protected:
         return std::make_shared<const std::vector<statemachine::Ptr<statemachine::Schema>>>(all);
     }
     // One for each of the keys k1/a, k2/a, …
-    static Gateway::Schemas schemas_of(const std::string& text) {
+    static core::Gateway::Schemas schemas_of(const std::string& text) {
         std::vector<std::string> prefixes;
         for (int i = 1; i <= count; ++i) prefixes.push_back("k" + std::to_string(i) + "/");
         return schemas_at(prefixes, text);
@@ -518,7 +519,7 @@ protected:
             text += R"({"pattern":".{)" + std::to_string(4'095 - i) + R"(}"},)";
         return text + "true]}";
     }
-    SchemaBook::Verdict judge(const Gateway::Schemas& schemas, const std::string& key,
+    SchemaBook::Verdict judge(const core::Gateway::Schemas& schemas, const std::string& key,
                               const std::string& value) {
         Effort effort;
         return book->judge(schemas, key, "application/json", value, effort);

@@ -906,7 +906,7 @@ TEST(Server, TellsProbesThatItStopsWhileRequestsFinish) {
     const auto ready = probe.ask(get("/readyz"));
     const auto alive = running.client().ask(get("/livez"));
     auto silent = running.client();
-    running.gateway.answer_held(Failure{Failure::Kind::outcome_unknown});
+    running.gateway.answer_held(core::Failure{core::Failure::Kind::outcome_unknown});
     stopping.join();
 
     EXPECT_THAT(ready, StartsWith("HTTP/1.1 503"));

@@ -261,7 +261,7 @@ TEST(SessionResource, HasEndedThoughWhatItHeldCouldNotBeFreedToTheEnd) {
     }
 
     const auto ended = desk.send(Method::remove, "/v1/sessions/s" + std::to_string(session));
-    desk.gateway.failure = Failure{Failure::Kind::shutting_down};
+    desk.gateway.failure = core::Failure{core::Failure::Kind::shutting_down};
     desk.take_mail();
 
     EXPECT_EQ(ended->status(), 204U) << "the leader sees to the rest";

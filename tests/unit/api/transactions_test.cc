@@ -302,9 +302,9 @@ TEST(TransactionResource, IsDoneOncePerIdempotencyKey) {
 TEST(TransactionResource, SaysWhyTheServiceCouldNot) {
     Desk desk;
     const std::string body = R"({"then":[{"get":{"key":"a"}}]})";
-    desk.gateway.failure = Failure{Failure::Kind::no_leader};
+    desk.gateway.failure = core::Failure{core::Failure::Kind::no_leader};
     EXPECT_EQ(desk.post(target, body)->code(), "no-leader");
-    desk.gateway.failure = Failure{Failure::Kind::outcome_unknown};
+    desk.gateway.failure = core::Failure{core::Failure::Kind::outcome_unknown};
     EXPECT_EQ(desk.post(target, body, {{"idempotency-key", "k"}})->json()["retryable"], true);
 }
 

@@ -318,7 +318,7 @@ TEST(WatchSnapshot, EndsWithoutAPositionWhenItIsCutShort) {
 
     Desk failing;
     call = begin(failing);
-    failing.gateway.failure = Failure{Failure::Kind::no_leader};
+    failing.gateway.failure = core::Failure{core::Failure::Kind::no_leader};
     call->events.on_drained();
     failing.take_mail();
     expect_end(*call, "the next piece is not to be had");
@@ -342,7 +342,7 @@ TEST(WatchSnapshot, EndsWithoutAPositionWhenItIsCutShort) {
 
 TEST(WatchSnapshot, SaysThatThereIsNoLeaderToAsk) {
     Desk desk;
-    desk.gateway.failure = Failure{Failure::Kind::no_leader};
+    desk.gateway.failure = core::Failure{core::Failure::Kind::no_leader};
     EXPECT_EQ(desk.get("/v1/watch?prefix=&snapshot=true")->code(), "no-leader");
     const auto event_source =
         desk.get("/v1/watch?prefix=&snapshot=true", {{"last-event-id", "9.0badcafe"}});

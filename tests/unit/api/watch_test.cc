@@ -667,7 +667,7 @@ TEST(KeyWait, SeesADeletionThoughTheKeyIsBackAtOnce) {
     desk.gateway.put("a", "1");
     const auto call = desk.get("/v1/config/a?wait=30s", {{"if-none-match", "*"}});
     std::vector<statemachine::Ptr<statemachine::Change>> batch;
-    const auto subscription = desk.gateway.subscribe([&](const Gateway::Changes& changes) {
+    const auto subscription = desk.gateway.subscribe([&](const core::Gateway::Changes& changes) {
         batch.insert(batch.end(), changes->begin(), changes->end());
     });
     desk.gateway.run(statemachine::DeleteKey{"a", {}, {}});

@@ -109,7 +109,7 @@ TEST(Worker, HandsOverTheCommandsOfOneRoundTogetherUpToItsLimit) {
     std::promise<void> done;
     held.ask([&] {
         for (std::size_t number = 1; number <= Worker::submits_max + 2; ++number) {
-            const auto note = [&, number](const SubmitResult&) {
+            const auto note = [&, number](const core::SubmitResult&) {
                 EXPECT_EQ(++answered, number);
                 if (number == Worker::submits_max + 2) done.set_value();
             };

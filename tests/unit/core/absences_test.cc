@@ -78,7 +78,7 @@ TEST_F(CrowdWithLeaveAfter, KeepsThePlacesOfRetriesThatTheMemberRejectedDuringAS
     break_connections();
     connect(crowd, 7s);
     stall_for(3'700);
-    ASSERT_TRUE(std::holds_alternative<api::Failure>(cluster.submitted.at(ticket)));
+    ASSERT_TRUE(std::holds_alternative<core::Failure>(cluster.submitted.at(ticket)));
 
     connect(crowd, 60s);
     recover();

@@ -143,9 +143,9 @@ public:
     statemachine::TimeMs true_time() const { return wall_; }
 
     // Submits at the member and gives the answer, if it came within the time.
-    std::optional<api::SubmitResult> submit(std::uint16_t id, statemachine::Command command,
-                                            std::uint64_t patience_ms = 2'000,
-                                            std::optional<statemachine::IdempotencyKey> key = {}) {
+    std::optional<core::SubmitResult> submit(std::uint16_t id, statemachine::Command command,
+                                             std::uint64_t patience_ms = 2'000,
+                                             std::optional<statemachine::IdempotencyKey> key = {}) {
         const std::uint64_t ticket = ++ticket_;
         core(id).submit(ticket, {.command = std::move(command),
                                  .idempotency = std::move(key),
@@ -161,9 +161,9 @@ public:
     }
 
     template <class Outcome>
-    std::optional<Outcome> outcome(const std::optional<api::SubmitResult>& result) {
-        if (!result || !std::holds_alternative<api::Executed>(*result)) return std::nullopt;
-        const auto* found = std::get_if<Outcome>(&std::get<api::Executed>(*result).outcome);
+    std::optional<Outcome> outcome(const std::optional<core::SubmitResult>& result) {
+        if (!result || !std::holds_alternative<core::Executed>(*result)) return std::nullopt;
+        const auto* found = std::get_if<Outcome>(&std::get<core::Executed>(*result).outcome);
         return found == nullptr ? std::nullopt : std::optional(*found);
     }
 
@@ -173,11 +173,11 @@ public:
         return opened ? opened->session : 0;
     }
 
-    std::map<std::uint64_t, api::SubmitResult> submitted;
-    std::map<std::uint64_t, std::optional<api::Failure>> reads;
-    std::map<std::uint64_t, api::KeepAliveResult> kept;
-    std::map<std::uint64_t, api::Leases> leases;
-    std::map<std::uint64_t, api::HandOverResult> handed_over;
+    std::map<std::uint64_t, core::SubmitResult> submitted;
+    std::map<std::uint64_t, std::optional<core::Failure>> reads;
+    std::map<std::uint64_t, core::KeepAliveResult> kept;
+    std::map<std::uint64_t, core::Leases> leases;
+    std::map<std::uint64_t, core::HandOverResult> handed_over;
     std::map<MemberId, std::vector<statemachine::Ptr<statemachine::Change>>> changes;
     std::map<MemberId, paxos::Slot> diverged;
     std::set<MemberId> retired;

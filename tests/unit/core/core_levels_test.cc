@@ -22,7 +22,7 @@ CoreCluster at_level_one(const std::set<std::uint16_t>& old = {}) {
 
 bool is_repeated_at(CoreCluster& cluster, std::uint16_t member) {
     const auto result = cluster.submit(member, put("k", "v"), 2'000, {{"once", 1}});
-    return std::get<api::Executed>(result.value()).repeated;
+    return std::get<core::Executed>(result.value()).repeated;
 }
 
 DurationMs error_of_date(CoreCluster& cluster, std::uint16_t member) {
@@ -74,7 +74,7 @@ TEST(CoreLevels, RefusesACommandThatTheLevelLacksBeforeItIsProposed) {
     for (const auto member : {cluster.leader(), cluster.follower()}) {
         const auto result = cluster.submit(
             member, statemachine::ChangeMembers{1, {statemachine::SetAddress{1, "a:1"}}});
-        EXPECT_EQ(std::get<api::Failure>(result.value()).kind, api::Failure::Kind::needs_level);
+        EXPECT_EQ(std::get<core::Failure>(result.value()).kind, core::Failure::Kind::needs_level);
     }
     EXPECT_EQ(cluster.core(cluster.leader()).status().proposals, before);
 }
@@ -263,7 +263,7 @@ TEST(CoreLevels, LetsNoLostEmptyCommandShutAClientOut) {
     const auto answer = cluster.submit(3, statemachine::PinMembers{});
 
     ASSERT_TRUE(answer);
-    EXPECT_TRUE(std::holds_alternative<api::Executed>(*answer));
+    EXPECT_TRUE(std::holds_alternative<core::Executed>(*answer));
 }
 
 TEST(CoreLevels, RaisesAnAlarmAtLevelOneForAClockThatItDoesNotBelieve) {

@@ -175,7 +175,7 @@ TEST(CoreLocks, TellsARepeatThatWhatItsFirstTryWasGrantedIsLost) {
         const auto told = acquire(member, 7'010U + member);
         EXPECT_EQ(cluster.outcome<statemachine::StaleToken>(told),
                   statemachine::StaleToken{next->token});
-        EXPECT_TRUE(std::get<api::Executed>(told).over);
+        EXPECT_TRUE(std::get<core::Executed>(told).over);
     }
 }
 
@@ -230,7 +230,7 @@ TEST(CoreLocks, TellsARepeatOfAWaitThatWasAskedForAgainThatItIsOne) {
     acquire(7'001, "other", 500);
     cluster.run_for(1'000);
     ASSERT_TRUE(cluster.outcome<statemachine::LockHeld>(cluster.submitted.at(7'000)));
-    EXPECT_FALSE(std::get<api::Executed>(cluster.submitted.at(7'000)).repeated);
+    EXPECT_FALSE(std::get<core::Executed>(cluster.submitted.at(7'000)).repeated);
     ASSERT_TRUE(cluster.outcome<statemachine::LockHeld>(cluster.submitted.at(7'001)));
     cluster.submit(leader, statemachine::ReleaseLock{.name = "l", .session = first});
 
@@ -238,7 +238,7 @@ TEST(CoreLocks, TellsARepeatOfAWaitThatWasAskedForAgainThatItIsOne) {
 
     ASSERT_TRUE(cluster.submitted.contains(7'002));
     EXPECT_TRUE(cluster.outcome<statemachine::LockHeld>(cluster.submitted.at(7'002)));
-    EXPECT_TRUE(std::get<api::Executed>(cluster.submitted.at(7'002)).repeated)
+    EXPECT_TRUE(std::get<core::Executed>(cluster.submitted.at(7'002)).repeated)
         << "the lock is free, and this key will never get it";
 }
 
@@ -267,7 +267,7 @@ TEST(CoreLocks, TellsARepeatAtOnceThatItsWaitGoesOnAsAnotherRequests) {
     ASSERT_TRUE(held);
     EXPECT_EQ(held->holder, first);
     EXPECT_EQ(held->position, 1U);
-    EXPECT_TRUE(std::get<api::Executed>(cluster.submitted.at(7'002)).repeated);
+    EXPECT_TRUE(std::get<core::Executed>(cluster.submitted.at(7'002)).repeated);
 
     cluster.submit(leader, statemachine::ReleaseLock{.name = "l", .session = first});
     cluster.run_for(500);
@@ -314,7 +314,7 @@ TEST(CoreLocks, SendsOffNoAcquireWhoseClientLeftWhileThereWasNoLeader) {
     cluster.run_for(2'000);
 
     ASSERT_TRUE(cluster.submitted.contains(7'001));
-    EXPECT_TRUE(std::holds_alternative<api::Failure>(cluster.submitted.at(7'001)));
+    EXPECT_TRUE(std::holds_alternative<core::Failure>(cluster.submitted.at(7'001)));
     EXPECT_TRUE(cluster.outcome<statemachine::LockGranted>(
         cluster.submit(1, statemachine::AcquireLock{.name = "l", .ttl = 60'000})));
 }
@@ -335,9 +335,9 @@ TEST(CoreLocks, SendsNoAcquireAgainWhoseClientHasLeft) {
     cluster.run_for(5'000);
 
     ASSERT_TRUE(cluster.submitted.contains(7'001));
-    const auto* failure = std::get_if<api::Failure>(&cluster.submitted.at(7'001));
+    const auto* failure = std::get_if<core::Failure>(&cluster.submitted.at(7'001));
     ASSERT_NE(failure, nullptr);
-    EXPECT_EQ(failure->kind, api::Failure::Kind::outcome_unknown);
+    EXPECT_EQ(failure->kind, core::Failure::Kind::outcome_unknown);
     EXPECT_TRUE(cluster.outcome<statemachine::LockGranted>(
         cluster.submit(follower, statemachine::AcquireLock{.name = "l", .ttl = 60'000})));
 }

@@ -76,9 +76,9 @@ TEST(Core, ProposesNothingThatTheMembersCouldNotRead) {
         const auto result = cluster.submit(member, beyond);
 
         ASSERT_TRUE(result);
-        const auto* failure = std::get_if<api::Failure>(&*result);
+        const auto* failure = std::get_if<core::Failure>(&*result);
         ASSERT_NE(failure, nullptr);
-        EXPECT_EQ(failure->kind, api::Failure::Kind::unreadable);
+        EXPECT_EQ(failure->kind, core::Failure::Kind::unreadable);
     }
     EXPECT_EQ(cluster.core(leader).machine().applied(), applied);
     EXPECT_TRUE(cluster.outcome<statemachine::KeyPut>(cluster.submit(leader, put("a", "1"))));
@@ -93,7 +93,7 @@ TEST(Core, ProposesNothingThatIsTooLongForAMessage) {
 
     const auto result = cluster.submit(cluster.leader(), both);
 
-    EXPECT_EQ(std::get<api::Failure>(result.value()).kind, api::Failure::Kind::unreadable);
+    EXPECT_EQ(std::get<core::Failure>(result.value()).kind, core::Failure::Kind::unreadable);
 }
 
 TEST(Core, HandsACommandToTheNextLeaderWhenTheLeaderIsGone) {
@@ -122,10 +122,10 @@ TEST(Core, SaysThatNothingWasDoneWhenNoLeaderWasEverFound) {
     cluster.run_for(4'000);
 
     ASSERT_TRUE(cluster.submitted.contains(7'000));
-    const auto* failure = std::get_if<api::Failure>(&cluster.submitted.at(7'000));
+    const auto* failure = std::get_if<core::Failure>(&cluster.submitted.at(7'000));
     ASSERT_NE(failure, nullptr);
-    EXPECT_TRUE(failure->kind == api::Failure::Kind::no_leader ||
-                failure->kind == api::Failure::Kind::outcome_unknown);
+    EXPECT_TRUE(failure->kind == core::Failure::Kind::no_leader ||
+                failure->kind == core::Failure::Kind::outcome_unknown);
 }
 
 TEST(Core, AnswersAWaitingAcquireWhenTheLockComesToIt) {
@@ -247,7 +247,7 @@ TEST(Core, KeepsASessionAliveThroughAnyMember) {
         cluster.core(follower).keep_alive(ticket, session, 1'000);
         cluster.run_for(500);
         ASSERT_TRUE(cluster.kept.contains(ticket));
-        const auto* kept = std::get_if<api::KeptAlive>(&cluster.kept.at(ticket));
+        const auto* kept = std::get_if<core::KeptAlive>(&cluster.kept.at(ticket));
         ASSERT_NE(kept, nullptr);
         EXPECT_TRUE(kept->found);
         EXPECT_EQ(kept->expires_in, 1s);
@@ -270,7 +270,7 @@ TEST(Core, KeepsNoSessionAliveWithoutAMajority) {
     cluster.run_for(3'000);
 
     ASSERT_TRUE(cluster.kept.contains(8'000));
-    EXPECT_TRUE(std::holds_alternative<api::Failure>(cluster.kept.at(8'000)));
+    EXPECT_TRUE(std::holds_alternative<core::Failure>(cluster.kept.at(8'000)));
 }
 
 TEST(Core, SaysThatASessionIsGone) {
@@ -281,7 +281,7 @@ TEST(Core, SaysThatASessionIsGone) {
     cluster.run_for(200);
 
     ASSERT_TRUE(cluster.kept.contains(8'000));
-    EXPECT_FALSE(std::get<api::KeptAlive>(cluster.kept.at(8'000)).found);
+    EXPECT_FALSE(std::get<core::KeptAlive>(cluster.kept.at(8'000)).found);
 }
 
 TEST(Core, TellsAtAnyMemberHowMuchTimeTheLeaderGivesSessions) {
@@ -412,7 +412,7 @@ TEST(Core, LetsNobodyWaitForARevisionOnceItShutsDown) {
     cluster.run_for(200);
 
     ASSERT_TRUE(cluster.reads.contains(9'000));
-    EXPECT_EQ(cluster.reads.at(9'000)->kind, api::Failure::Kind::shutting_down);
+    EXPECT_EQ(cluster.reads.at(9'000)->kind, core::Failure::Kind::shutting_down);
 }
 
 TEST(Core, RefusesWhatDoesNotFit) {
@@ -425,8 +425,8 @@ TEST(Core, RefusesWhatDoesNotFit) {
 
     const auto refused =
         std::count_if(cluster.submitted.begin(), cluster.submitted.end(), [](const auto& answered) {
-            const auto* failure = std::get_if<api::Failure>(&answered.second);
-            return failure != nullptr && failure->kind == api::Failure::Kind::overloaded;
+            const auto* failure = std::get_if<core::Failure>(&answered.second);
+            return failure != nullptr && failure->kind == core::Failure::Kind::overloaded;
         });
     EXPECT_EQ(refused, 60);
     cluster.core(follower).check_invariants();
@@ -500,7 +500,7 @@ TEST(Core, HandsLeadershipOverToWhomAFollowersClientNames) {
     cluster.run_for(400);
 
     ASSERT_TRUE(cluster.handed_over.contains(1));
-    EXPECT_EQ(std::get<api::Led>(cluster.handed_over.at(1)).leader_id, third);
+    EXPECT_EQ(std::get<core::Led>(cluster.handed_over.at(1)).leader_id, third);
     EXPECT_EQ(cluster.leader(), third);
     // What is so already needs nobody's doing.
     cluster.core(third).hand_over(2, {third}, 5'000);
@@ -516,7 +516,7 @@ TEST(Core, HandsLeadershipOverToAnyoneElse) {
     cluster.run_for(400);
 
     ASSERT_TRUE(cluster.handed_over.contains(1));
-    EXPECT_NE(std::get<api::Led>(cluster.handed_over.at(1)).leader_id, leader);
+    EXPECT_NE(std::get<core::Led>(cluster.handed_over.at(1)).leader_id, leader);
     EXPECT_NE(cluster.leader(), leader);
 }
 
@@ -532,7 +532,7 @@ TEST(Core, HandsLeadershipOverOnceThoughItIsAskedTwice) {
     cluster.core(leader).hand_over(2, {.instead_of = leader}, 5'000);
     cluster.run_for(1'000);
 
-    EXPECT_EQ(std::get<api::Led>(cluster.handed_over.at(2)).leader_id, next);
+    EXPECT_EQ(std::get<core::Led>(cluster.handed_over.at(2)).leader_id, next);
     EXPECT_EQ(cluster.leader(), next);
 }
 
@@ -546,15 +546,15 @@ TEST(Core, SaysWhenLeadershipDoesNotMoveInTime) {
     cluster.run_for(1'100);
 
     ASSERT_TRUE(cluster.handed_over.contains(1));
-    EXPECT_EQ(std::get<api::Failure>(cluster.handed_over.at(1)).kind,
-              api::Failure::Kind::timed_out);
+    EXPECT_EQ(std::get<core::Failure>(cluster.handed_over.at(1)).kind,
+              core::Failure::Kind::timed_out);
     EXPECT_EQ(cluster.leader(), leader) << "who is not there cannot disturb it";
     for (std::uint64_t ticket = 100; ticket < 165; ++ticket) {
         cluster.core(leader).hand_over(ticket, {follower}, 1'000);
     }
     cluster.settle();
-    EXPECT_EQ(std::get<api::Failure>(cluster.handed_over.at(164)).kind,
-              api::Failure::Kind::overloaded);
+    EXPECT_EQ(std::get<core::Failure>(cluster.handed_over.at(164)).kind,
+              core::Failure::Kind::overloaded);
 }
 
 // A member that starts from what is on the disk finds the state as it was after one slot.
@@ -750,7 +750,7 @@ TEST(Core, SaysOfNobodyThatItLeadsWhomItDoesNotHear) {
 
     for (const std::uint64_t ticket : {1U, 2U}) {
         ASSERT_TRUE(cluster.handed_over.contains(ticket));
-        EXPECT_TRUE(std::holds_alternative<api::Failure>(cluster.handed_over.at(ticket)));
+        EXPECT_TRUE(std::holds_alternative<core::Failure>(cluster.handed_over.at(ticket)));
     }
 }
 

@@ -60,7 +60,7 @@ TEST_F(CrowdedLock, IsOvertakenByOtherLocksAndHeldUpByNoLargeWrite) {
 
     EXPECT_EQ(position(65), 65U);
     EXPECT_LT(core.machine().key("large")->version, 20U);
-    EXPECT_LT(std::get<api::Executed>(cluster.submitted.at(other)).revision,
+    EXPECT_LT(std::get<core::Executed>(cluster.submitted.at(other)).revision,
               core.machine().place("a", sessions[65]));
 }
 
@@ -73,8 +73,8 @@ TEST_F(CrowdedLock, IsNotNeededForAnAcquireWithMuchMetadataToWait) {
     cluster.settle();
     cluster.run_for(1'000);
 
-    EXPECT_LT(std::get<api::Executed>(cluster.submitted.at(light)).revision,
-              std::get<api::Executed>(cluster.submitted.at(bulky)).revision);
+    EXPECT_LT(std::get<core::Executed>(cluster.submitted.at(light)).revision,
+              std::get<core::Executed>(cluster.submitted.at(bulky)).revision);
 }
 
 TEST_F(CrowdedLock, CountsWaitsWithMuchMetadataAmongItsCrowd) {
@@ -83,8 +83,8 @@ TEST_F(CrowdedLock, CountsWaitsWithMuchMetadataAmongItsCrowd) {
 
     cluster.settle();
 
-    EXPECT_EQ(std::get<api::Failure>(cluster.submitted.at(beyond_the_line)).kind,
-              api::Failure::Kind::overloaded);
+    EXPECT_EQ(std::get<core::Failure>(cluster.submitted.at(beyond_the_line)).kind,
+              core::Failure::Kind::overloaded);
 }
 
 // The state knows nothing of "b" until the whole burst has come.
@@ -97,8 +97,8 @@ TEST_F(CrowdedLock, IsOneAsSoonAsItsCrowdIsOnTheWay) {
     cluster.settle();
 
     EXPECT_EQ(core.machine().position("b", sessions[66]), 66U);
-    EXPECT_EQ(std::get<api::Failure>(cluster.submitted.at(beyond_the_line)).kind,
-              api::Failure::Kind::overloaded);
+    EXPECT_EQ(std::get<core::Failure>(cluster.submitted.at(beyond_the_line)).kind,
+              core::Failure::Kind::overloaded);
 }
 
 TEST_F(CrowdedLock, IsNotOneWhoseWaitsCameOneAfterTheOther) {
@@ -135,8 +135,8 @@ TEST_F(CrowdedLock, RefusesWaitsBeyondTheLineButNoRelease) {
 
     cluster.settle();
 
-    EXPECT_EQ(std::get<api::Failure>(cluster.submitted.at(beyond)).kind,
-              api::Failure::Kind::overloaded);
+    EXPECT_EQ(std::get<core::Failure>(cluster.submitted.at(beyond)).kind,
+              core::Failure::Kind::overloaded);
     EXPECT_TRUE(cluster.outcome<statemachine::LeftQueue>(cluster.submitted.at(left)));
 }
 
@@ -157,7 +157,7 @@ TEST_F(CrowdedLock, LetsItsHolderAndWhoAsksAgainPassTheNewcomers) {
     cluster.settle();
 
     const auto& state = core.machine();
-    EXPECT_LT(std::get<api::Executed>(cluster.submitted.at(released)).revision,
+    EXPECT_LT(std::get<core::Executed>(cluster.submitted.at(released)).revision,
               state.place("a", sessions[65]));
     EXPECT_GT(state.attempt("a", sessions[5]), state.place("a", sessions[64]));
     EXPECT_LT(state.attempt("a", sessions[5]), state.place("a", sessions[66]));

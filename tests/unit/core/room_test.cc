@@ -205,7 +205,8 @@ TEST(Alarms, OfIdempotencyKeysComeBeforeTheyAreRefused) {
     const auto alarms = [&] { return cluster.core(leader).status().alarms; };
     auto put_keyed = [&, number = 0](int count) mutable {
         for (int i = 0; i < count; ++i) {
-            api::Submission submission{.command = put("a", ""), .timeout = std::chrono::seconds(1)};
+            core::Submission submission{.command = put("a", ""),
+                                        .timeout = std::chrono::seconds(1)};
             submission.idempotency = {std::to_string(++number), 1};
             cluster.core(leader).submit(static_cast<std::uint64_t>(number) + 1'000'000,
                                         std::move(submission));

@@ -126,7 +126,7 @@ TEST_F(SluiceTest, DropsAWaitWhoseClientHasGone) {
     EXPECT_THAT(let_go(), IsEmpty());
 }
 
-api::Submission heavy_put(std::uint64_t number) {
+core::Submission heavy_put(std::uint64_t number) {
     return {.command = put("k" + std::to_string(number), std::string(1U << 20U, 'v')),
             .timeout = 10s};
 }
@@ -141,8 +141,8 @@ TEST(HeavyCommands, AreOvertakenByALightOneAndRefusedBeyondTheBound) {
 
     cluster.submit(member, put("light", "2"));
     EXPECT_EQ(cluster.core(member).machine().key_count(), 2U) << "one heavy command came before it";
-    EXPECT_EQ(std::get<api::Failure>(cluster.submitted.at(106)).kind,
-              api::Failure::Kind::overloaded);
+    EXPECT_EQ(std::get<core::Failure>(cluster.submitted.at(106)).kind,
+              core::Failure::Kind::overloaded);
 
     cluster.run_for(1'000);
     EXPECT_EQ(cluster.core(member).machine().key_count(), 6U);
@@ -159,8 +159,8 @@ TEST(HeavyCommands, ThatWaitAreSentOnByAMemberThatStops) {
     cluster.run_for(100);
 
     EXPECT_TRUE(cluster.outcome<statemachine::KeyPut>(cluster.submitted.at(101)));
-    EXPECT_EQ(std::get<api::Failure>(cluster.submitted.at(102)).kind,
-              api::Failure::Kind::shutting_down);
+    EXPECT_EQ(std::get<core::Failure>(cluster.submitted.at(102)).kind,
+              core::Failure::Kind::shutting_down);
 }
 
 // Keys after each turn, once five puts were chosen together.

@@ -9,7 +9,7 @@
 namespace gavel::daemon {
 namespace {
 
-using api::Failure;
+using core::Failure;
 using statemachine::Change;
 using statemachine::Machine;
 using statemachine::Ptr;
@@ -26,12 +26,12 @@ protected:
         for (; !posted.empty(); posted.pop_front()) posted.front()();
     }
     std::uint64_t submit(const std::string& name) {
-        return clients.await(std::function([this, name](api::SubmitResult result) {
+        return clients.await(std::function([this, name](core::SubmitResult result) {
             const auto* failure = std::get_if<Failure>(&result);
             told.push_back(name + (failure == nullptr ? " done" : text(failure->kind)));
         }));
     }
-    api::Query query(const std::string& name) {
+    core::Query query(const std::string& name) {
         return [this, name](const Machine* state, std::optional<Failure> failure) {
             EXPECT_EQ(state == nullptr, failure.has_value());
             told.push_back(
@@ -43,18 +43,18 @@ protected:
         return clients.await(Clients::LargeRead{query(name), deadline});
     }
     std::uint64_t keep_alive(const std::string& name) {
-        return clients.await(std::function([this, name](api::KeepAliveResult result) {
+        return clients.await(std::function([this, name](core::KeepAliveResult result) {
             const auto* failure = std::get_if<Failure>(&result);
             told.push_back(name + (failure == nullptr ? " kept" : text(failure->kind)));
         }));
     }
     std::uint64_t ask_for_leases(const std::string& name) {
-        return clients.await(std::function([this, name](api::Leases leases) {
+        return clients.await(std::function([this, name](core::Leases leases) {
             told.push_back(name + " " + std::to_string(leases.size()) + " leases");
         }));
     }
     std::uint64_t hand_over(const std::string& name) {
-        return clients.await(std::function([this, name](api::HandOverResult result) {
+        return clients.await(std::function([this, name](core::HandOverResult result) {
             const auto* failure = std::get_if<Failure>(&result);
             told.push_back(name + (failure == nullptr ? " led" : text(failure->kind)));
         }));
@@ -106,15 +106,15 @@ TEST_F(ClientsTest, AreToldWhatTheyWaitForAndOnce) {
                leases = ask_for_leases("asker"), operator_ = hand_over("operator");
     machine.apply_noop(1);
 
-    clients.deliver(core::Turn::Submitted{second, api::Executed{}}, machine);
+    clients.deliver(core::Turn::Submitted{second, core::Executed{}}, machine);
     clients.deliver(core::Turn::ReadReady{reader, {}}, machine);
     clients.deliver(core::Turn::ReadReady{failed, Failure{Failure::Kind::timed_out}}, machine);
-    clients.deliver(core::Turn::KeptAlive{session, api::KeptAlive{}}, machine);
+    clients.deliver(core::Turn::KeptAlive{session, core::KeptAlive{}}, machine);
     clients.deliver(core::Turn::Leases{leases, {{7, std::chrono::milliseconds(5)}}}, machine);
-    clients.deliver(core::Turn::HandedOver{operator_, api::Led{}}, machine);
-    clients.deliver(core::Turn::Submitted{first, api::Executed{}}, machine);
-    clients.deliver(core::Turn::Submitted{first, api::Executed{}}, machine);
-    clients.deliver(core::Turn::Submitted{operator_ + 1, api::Executed{}}, machine);
+    clients.deliver(core::Turn::HandedOver{operator_, core::Led{}}, machine);
+    clients.deliver(core::Turn::Submitted{first, core::Executed{}}, machine);
+    clients.deliver(core::Turn::Submitted{first, core::Executed{}}, machine);
+    clients.deliver(core::Turn::Submitted{operator_ + 1, core::Executed{}}, machine);
 
     EXPECT_THAT(told, ElementsAre("second done", "reader at 1", "failed failed", "session kept",
                                   "asker 1 leases", "operator led", "first done"));
@@ -127,7 +127,7 @@ TEST_F(ClientsTest, AreServedTheirReadsOverSeveralTurnsWhenThoseTakeLong) {
 
     const bool at_once =
         clients.deliver({core::Turn::ReadReady{first, {}}, core::Turn::ReadReady{second, {}},
-                         core::Turn::Submitted{writer, api::Executed{}}},
+                         core::Turn::Submitted{writer, core::Executed{}}},
                         machine, milliseconds(0));
     EXPECT_FALSE(at_once);
     EXPECT_THAT(told, ElementsAre("writer done", "first at 0"));
@@ -242,7 +242,7 @@ TEST_F(ClientsTest, AreNotLeftWaitingForACoreThatEnds) {
     hand_over("operator");
 
     clients.fail(Failure::Kind::shutting_down);
-    clients.deliver(core::Turn::Submitted{writer, api::Executed{}}, machine);
+    clients.deliver(core::Turn::Submitted{writer, core::Executed{}}, machine);
     clients.fail(Failure::Kind::shutting_down);
 
     EXPECT_THAT(told, testing::UnorderedElementsAre("writer unknown", "reader shutting down",

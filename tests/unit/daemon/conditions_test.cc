@@ -3,8 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "core/membership/member_plan.h"
 #include "base/utf8.h"
+#include "core/membership/member_plan.h"
 #include "proto/codec.h"
 #include "tests/support/alarms.h"
 
@@ -15,7 +15,7 @@ using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
 TEST(Condition, FitsItsMessageAndKeepsTheAlarmsThatOnlyThisMemberHas) {
-    api::Status own;
+    core::Status own;
     own.alarms.assign(40, make_alarm(AlarmCode::quota_usage));
 
     const proto::Condition told =
@@ -35,7 +35,7 @@ TEST(Conditions, LastThreeSecondsAndNoLongerThanTheConnection) {
     const Conditions::Time then = Conditions::Time() + 1h;
     conditions.hear(2, {.ready = true}, then);
     const auto is_known = [&](Conditions::Time now, bool is_connected) {
-        api::Status status{.members = {{.member = {.id = 2}, .is_connected = is_connected}}};
+        core::Status status{.members = {{.member = {.id = 2}, .is_connected = is_connected}}};
         conditions.add_to(status, now);
         return status.members.front().condition.has_value();
     };
@@ -46,8 +46,8 @@ TEST(Conditions, LastThreeSecondsAndNoLongerThanTheConnection) {
 }
 
 // Three members that all hear each other, as one of them sees it.
-api::Status linked(std::uint16_t own) {
-    api::Status status{.member_id = own};
+core::Status linked(std::uint16_t own) {
+    core::Status status{.member_id = own};
     for (std::uint16_t id = 1; id <= 3; ++id) {
         status.members.push_back({.member = {.id = id, .name = "n"},
                                   .last_contact = std::chrono::seconds(0),
@@ -57,7 +57,7 @@ api::Status linked(std::uint16_t own) {
     return status;
 }
 
-api::Status told_by(const api::Status& teller, api::Status status = linked(1)) {
+core::Status told_by(const core::Status& teller, core::Status status = linked(1)) {
     Conditions conditions;
     conditions.hear(teller.member_id, condition_of(teller, {}), {});
     conditions.add_to(status, {});
@@ -70,8 +70,8 @@ TEST(Conditions, TellOfABrokenLinkAtOnceAndWithoutAnAlarm) {
     tellers[1].members[2].last_contact.reset();
     tellers[2].members[2].last_contact = std::chrono::seconds(6);
 
-    for (const api::Status& teller : tellers) {
-        const api::Status status = told_by(teller);
+    for (const core::Status& teller : tellers) {
+        const core::Status status = told_by(teller);
         EXPECT_THAT(status.members[2].unheard_by, ElementsAre(2));
         EXPECT_THAT(status.members[1].condition.value().alarms, IsEmpty());
     }
@@ -79,9 +79,9 @@ TEST(Conditions, TellOfABrokenLinkAtOnceAndWithoutAnAlarm) {
 }
 
 TEST(Conditions, TakeAMemberThatIsAwayForNoBrokenLink) {
-    api::Status teller = linked(2);
+    core::Status teller = linked(2);
     teller.alarms = {make_alarm_about(3, AlarmCode::member_never_connected)};
-    api::Status own = linked(1);
+    core::Status own = linked(1);
     own.members[2].is_connected = false;
 
     EXPECT_THAT(told_by(teller).members[2].unheard_by, ElementsAre(2));
@@ -89,16 +89,16 @@ TEST(Conditions, TakeAMemberThatIsAwayForNoBrokenLink) {
 }
 
 TEST(Conditions, KnowWhomThisMemberNoLongerHears) {
-    api::Status own = linked(1);
+    core::Status own = linked(1);
     own.members[2].has_dialled = false;
-    own.members[2].last_contact = api::reachable_within;  // So long the plan would count it.
+    own.members[2].last_contact = core::reachable_within;  // So long the plan would count it.
 
     EXPECT_THAT(told_by(linked(2), own).members[2].unheard_by, ElementsAre(1));
 }
 
 TEST(Conditions, AreDueWhenALinkChanges) {
     Conditions conditions;
-    api::Status own = linked(1);
+    core::Status own = linked(1);
     EXPECT_FALSE(conditions.is_due(own, {}));
 
     for (const bool has_dialled : {false, true}) {
@@ -114,14 +114,14 @@ protected:
     std::vector<int> with_leaders(std::uint16_t own, std::uint16_t of_second) {
         now_ += std::chrono::seconds(1);
         conditions_.hear(2, {.leader = of_second}, now_);
-        api::Status status{.member_id = 1, .leader_id = own};
+        core::Status status{.member_id = 1, .leader_id = own};
         status.members = {{.member = {.id = 1}, .is_connected = true},
                           {.member = {.id = 2}, .is_connected = true},
                           {.member = {.id = 3}, .is_connected = true}};  // It tells nothing.
         conditions_.add_to(status, now_);
         conditions_.observe(status, now_);
         std::vector<int> cut_off;
-        for (const api::MemberView& view : status.members) {
+        for (const core::MemberView& view : status.members) {
             if (view.is_cut_off) cut_off.push_back(view.member.id);
         }
         return cut_off;

@@ -47,8 +47,8 @@ protected:
         const auto result = std::make_shared<std::promise<bool>>();
         auto future = result->get_future();
         node.submit({.command = std::move(command), .timeout = std::chrono::minutes(1)},
-                    [result](const api::SubmitResult& told) {
-                        result->set_value(std::holds_alternative<api::Executed>(told));
+                    [result](const core::SubmitResult& told) {
+                        result->set_value(std::holds_alternative<core::Executed>(told));
                     });
         return future.get();
     }
@@ -100,7 +100,7 @@ TEST_F(PacedNodes, ExecuteALongCommandWhileTheirLeaderIsStillAtIt) {
     // The answer comes on the leader's core, which sends nothing more until it is taken.
     leading.submit(
         {.command = statemachine::DeletePrefix{.key = "a"}, .timeout = std::chrono::minutes(1)},
-        [this, verdict, before, leader](const api::SubmitResult&) {
+        [this, verdict, before, leader](const core::SubmitResult&) {
             verdict->set_value(all_come_to([&](const Node& node) {
                 return node.applied() > before && node.leader() == leader;
             }));

@@ -27,7 +27,7 @@ protected:
 
     void store() {
         desk.gateway.read({.stale = true},
-                          [this](const Machine* state, const std::optional<api::Failure>&) {
+                          [this](const Machine* state, const std::optional<core::Failure>&) {
                               way.store(*state);
                           });
     }
@@ -77,7 +77,7 @@ TEST_F(LargestChange, TakesALockFromTheLargerCrowdOfLevel8AndStaysInTheHistory) 
     ASSERT_EQ(taken->status(), 200U) << taken->answer->body;
     EXPECT_EQ(desk.get("/v1/locks/" + lock)->json()["holder_count"], limits.grants_per_command);
     desk.gateway.read({.stale = true},
-                      [](const Machine* state, const std::optional<api::Failure>&) {
+                      [](const Machine* state, const std::optional<core::Failure>&) {
                           EXPECT_LT(state->globals().history_floor, state->applied());
                       });
     store();

@@ -32,7 +32,7 @@ struct Met {
 template <class Use>
 void look(Desk& desk, Use use) {
     desk.gateway.read({.stale = true},
-                      [&](const Machine* state, std::optional<api::Failure>) { use(*state); });
+                      [&](const Machine* state, std::optional<core::Failure>) { use(*state); });
 }
 
 // Whether what is sent is let through as its limits say, and what is let through comes out as it

@@ -4,7 +4,7 @@
 
 #include "tests/unit/api/fake_gateway.h"
 
-namespace gavel::api {
+namespace gavel::core {
 namespace {
 
 using statemachine::AddMember;
@@ -368,4 +368,4 @@ TEST(MemberPlan, RefusesWhatIsTooMuch) {
 }
 
 }  // namespace
-}  // namespace gavel::api
+}  // namespace gavel::core
