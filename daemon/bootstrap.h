@@ -8,7 +8,7 @@
 
 #include "base/address.h"
 #include "base/result.h"
-#include "daemon/options.h"
+#include "daemon/config/options.h"
 #include "daemon/peers/address_book.h"
 #include "paxos/types.h"
 #include "persistence/identity.h"

@@ -12,7 +12,7 @@
 #include "daemon/stop_request.h"
 #include "daemon/unused.h"
 #include "net/listen.h"
-#include "net/names.h"
+#include "net/resolver.h"
 #include "persistence/folder.h"
 #include "persistence/glance.h"
 

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "base/result.h"
-#include "daemon/options.h"
+#include "daemon/config/options.h"
 #include "persistence/log/log_store.h"
 
 // Which member a start is: the one in its data directory, a founder, or one that joins.

@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "base/result.h"
-#include "daemon/options.h"
+#include "daemon/config/options.h"
 #include "persistence/identity.h"
 
 namespace gavel::daemon {

@@ -10,7 +10,7 @@
 #include "daemon/stop_request.h"
 #include "net/listen.h"
 #include "net/local_socket.h"
-#include "net/names.h"
+#include "net/resolver.h"
 
 namespace gavel::daemon {
 namespace {

@@ -8,10 +8,10 @@
 
 #include "base/standard_descriptors.h"
 #include "daemon/complaint.h"
-#include "daemon/config_template.h"
+#include "daemon/config/config_template.h"
 #include "daemon/log.h"
-#include "daemon/manual.h"
-#include "daemon/options.h"
+#include "daemon/config/manual.h"
+#include "daemon/config/options.h"
 #include "daemon/recover/recover.h"
 #include "daemon/service.h"
 #include "daemon/unused.h"

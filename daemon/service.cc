@@ -29,7 +29,7 @@
 #include "daemon/node/node.h"
 #include "daemon/notify.h"
 #include "daemon/request_log.h"
-#include "daemon/settings.h"
+#include "daemon/config/settings.h"
 #include "daemon/stop_request.h"
 #include "daemon/systemd_credentials.h"
 #include "daemon/tls/wires.h"

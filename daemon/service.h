@@ -2,7 +2,7 @@
 
 #include <functional>
 
-#include "daemon/options.h"
+#include "daemon/config/options.h"
 
 namespace gavel::daemon {
 

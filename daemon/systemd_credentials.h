@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/tls/tls_settings.h"
+#include "daemon/config/tls_settings.h"
 
 namespace gavel::daemon {
 

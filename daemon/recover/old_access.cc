@@ -7,7 +7,7 @@
 #include "api/access/documents.h"
 #include "base/hex.h"
 #include "daemon/complaint.h"
-#include "daemon/settings.h"
+#include "daemon/config/settings.h"
 
 namespace gavel::daemon {
 namespace {

@@ -3,7 +3,7 @@
 
 #include "base/command_line.h"
 #include "daemon/bootstrap.h"
-#include "daemon/help_text.h"
+#include "daemon/config/help_text.h"
 #include "daemon/recover/recover.h"
 #include "daemon/recover/recovery.h"
 #include "persistence/folder.h"

@@ -13,7 +13,7 @@
 #include "daemon/peers/peer_tls.h"
 #include "daemon/tls/objections.h"
 #include "daemon/tls/recent_callers.h"
-#include "daemon/tls/tls_settings.h"
+#include "daemon/config/tls_settings.h"
 #include "tls/keyring.h"
 
 namespace gavel::daemon {

@@ -1,4 +1,4 @@
-#include "daemon/settings.h"
+#include "daemon/config/settings.h"
 
 #include <algorithm>
 #include <array>
@@ -9,7 +9,7 @@
 #include "api/names.h"
 #include "api/server/door.h"
 #include "daemon/bootstrap.h"
-#include "daemon/consul_settings.h"
+#include "daemon/config/consul_settings.h"
 #include "daemon/peers/frame.h"
 #include "net/local_socket.h"
 #include "persistence/folder.h"

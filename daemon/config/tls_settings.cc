@@ -1,11 +1,11 @@
-#include "daemon/tls/tls_settings.h"
+#include "daemon/config/tls_settings.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "api/durations.h"
 #include "base/utf8.h"
-#include "daemon/settings.h"
+#include "daemon/config/settings.h"
 #include "tls/pem.h"
 
 namespace gavel::daemon {

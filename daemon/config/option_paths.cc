@@ -1,4 +1,4 @@
-#include "daemon/option_paths.h"
+#include "daemon/config/option_paths.h"
 
 #include "daemon/join.h"
 #include "persistence/folder.h"

@@ -1,4 +1,4 @@
-#include "daemon/access/access_settings.h"
+#include "daemon/config/access_settings.h"
 
 #include <algorithm>
 #include <optional>
@@ -6,7 +6,7 @@
 
 #include "api/access/proxies.h"
 #include "base/utf8.h"
-#include "daemon/settings.h"
+#include "daemon/config/settings.h"
 #include "tls/token.h"
 
 namespace gavel::daemon {

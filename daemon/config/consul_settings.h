@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "daemon/settings.h"
+#include "daemon/config/settings.h"
 
 namespace gavel::daemon {
 

@@ -1,4 +1,4 @@
-#include "daemon/options.h"
+#include "daemon/config/options.h"
 
 #include <fnmatch.h>
 #include <unistd.h>
@@ -12,8 +12,8 @@
 #include <sstream>
 
 #include "base/command_line.h"
-#include "daemon/option_paths.h"
-#include "daemon/settings.h"
+#include "daemon/config/option_paths.h"
+#include "daemon/config/settings.h"
 #include "daemon/version.h"
 #include "statemachine/levels.h"
 #include "statemachine/limits.h"

@@ -1,4 +1,4 @@
-#include "daemon/consul_settings.h"
+#include "daemon/config/consul_settings.h"
 
 #include "api/durations.h"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "daemon/options.h"
+#include "daemon/config/options.h"
 
 namespace gavel::daemon {
 

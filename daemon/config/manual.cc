@@ -1,12 +1,12 @@
-#include "daemon/manual.h"
+#include "daemon/config/manual.h"
 
 #include <array>
 #include <utility>
 
 #include "base/manual_page.h"
-#include "daemon/options.h"
+#include "daemon/config/options.h"
 #include "daemon/recover/recover.h"
-#include "daemon/settings.h"
+#include "daemon/config/settings.h"
 #include "daemon/version.h"
 
 namespace gavel::daemon {

@@ -1,4 +1,4 @@
-#include "daemon/help_text.h"
+#include "daemon/config/help_text.h"
 
 #include <algorithm>
 #include <sstream>

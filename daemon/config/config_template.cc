@@ -1,7 +1,7 @@
-#include "daemon/config_template.h"
+#include "daemon/config/config_template.h"
 
-#include "daemon/options.h"
-#include "daemon/settings.h"
+#include "daemon/config/options.h"
+#include "daemon/config/settings.h"
 
 namespace gavel::daemon {
 

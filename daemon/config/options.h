@@ -12,16 +12,16 @@
 #include "api/options.h"
 #include "base/address.h"
 #include "base/result.h"
-#include "daemon/access/access_settings.h"
+#include "daemon/config/access_settings.h"
 #include "daemon/log.h"
 #include "daemon/undecodable.h"
-#include "daemon/tls/tls_settings.h"
+#include "daemon/config/tls_settings.h"
 #include "paxos/messages.h"
 #include "paxos/options.h"
 
 namespace gavel::daemon {
 
-// What an operator may set. daemon/settings.cc describes each option.
+// What an operator may set. daemon/config/settings.cc describes each option.
 struct Options {
     // Who this member is. Kept in the data directory when that is made; what is given later must
     // agree with it, but for addresses. None: not given.

@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "daemon/help_text.h"
-#include "daemon/options.h"
+#include "daemon/config/help_text.h"
+#include "daemon/config/options.h"
 
 namespace gavel::daemon {
 
