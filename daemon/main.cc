@@ -7,14 +7,14 @@
 #include <vector>
 
 #include "base/standard_descriptors.h"
-#include "daemon/complaint.h"
+#include "daemon/logging/complaint.h"
 #include "daemon/config/config_template.h"
-#include "daemon/log.h"
+#include "daemon/logging/log.h"
 #include "daemon/config/manual.h"
 #include "daemon/config/options.h"
 #include "daemon/recover/recover.h"
 #include "daemon/service.h"
-#include "daemon/unused.h"
+#include "daemon/startup/unused_directory.h"
 
 // Without a thread of its own, jemalloc keeps what the state's writer freed until the next commit.
 // Huge pages spare page faults. Each arena takes some of them, so the arenas are few.

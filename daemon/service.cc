@@ -18,22 +18,22 @@
 #include "api/durations.h"
 #include "api/server/server.h"
 #include "daemon/access/audit.h"
-#include "daemon/bootstrap.h"
-#include "daemon/complaint.h"
-#include "daemon/directory.h"
-#include "daemon/first_process.h"
-#include "daemon/join.h"
-#include "daemon/listening.h"
-#include "daemon/log.h"
-#include "daemon/manager_patience.h"
+#include "daemon/startup/bootstrap.h"
+#include "daemon/logging/complaint.h"
+#include "daemon/startup/data_directory.h"
+#include "daemon/process/pid_one.h"
+#include "daemon/startup/join.h"
+#include "daemon/startup/listening.h"
+#include "daemon/logging/log.h"
+#include "daemon/process/manager_patience.h"
 #include "daemon/node/node.h"
-#include "daemon/notify.h"
-#include "daemon/request_log.h"
+#include "daemon/process/notify.h"
+#include "daemon/logging/request_log.h"
 #include "daemon/config/settings.h"
-#include "daemon/stop_request.h"
-#include "daemon/systemd_credentials.h"
+#include "daemon/process/stop_signals.h"
+#include "daemon/process/systemd_credentials.h"
 #include "daemon/tls/wires.h"
-#include "daemon/unused.h"
+#include "daemon/startup/unused_directory.h"
 #include "daemon/version.h"
 #include "persistence/failure.h"
 #include "tls/token.h"
@@ -171,7 +171,7 @@ Node::Options node_options(const Options& options, const persistence::Identity& 
 Result<std::optional<statemachine::AddToken>, ConfigError> first_operator_of(
     const Options& options) {
     using First = std::optional<statemachine::AddToken>;
-    // People delete it after the founding, which alone demands it (daemon/directory.cc).
+    // People delete it after the founding, which alone demands it (daemon/startup/data_directory.cc).
     std::error_code unknown;
     const std::string& path = options.access.first_token_file;
     if (!std::filesystem::exists(path, unknown)) return First();

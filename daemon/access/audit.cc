@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "base/thread_name.h"
-#include "daemon/log.h"
+#include "daemon/logging/log.h"
 #include "tls/token.h"
 
 namespace gavel::daemon {

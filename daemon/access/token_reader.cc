@@ -2,7 +2,7 @@
 
 #include <filesystem>
 
-#include "daemon/stop_request.h"
+#include "daemon/process/stop_signals.h"
 #include "tls/token.h"
 
 namespace gavel::daemon {

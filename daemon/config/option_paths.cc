@@ -1,6 +1,6 @@
 #include "daemon/config/option_paths.h"
 
-#include "daemon/join.h"
+#include "daemon/startup/join.h"
 #include "persistence/folder.h"
 #include "tls/pem.h"
 #include "tls/token.h"

@@ -13,7 +13,7 @@
 #include "base/address.h"
 #include "base/result.h"
 #include "daemon/config/access_settings.h"
-#include "daemon/log.h"
+#include "daemon/logging/log.h"
 #include "daemon/undecodable.h"
 #include "daemon/config/tls_settings.h"
 #include "paxos/messages.h"

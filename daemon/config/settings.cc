@@ -8,7 +8,7 @@
 #include "api/durations.h"
 #include "api/names.h"
 #include "api/server/door.h"
-#include "daemon/bootstrap.h"
+#include "daemon/startup/bootstrap.h"
 #include "daemon/config/consul_settings.h"
 #include "daemon/peers/frame.h"
 #include "net/local_socket.h"

@@ -3,7 +3,7 @@
 #include <string_view>
 
 #include "base/address.h"
-#include "daemon/complaint.h"
+#include "daemon/logging/complaint.h"
 #include "net/local_socket.h"
 #include "persistence/folder.h"
 

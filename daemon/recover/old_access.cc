@@ -6,7 +6,7 @@
 
 #include "api/access/documents.h"
 #include "base/hex.h"
-#include "daemon/complaint.h"
+#include "daemon/logging/complaint.h"
 #include "daemon/config/settings.h"
 
 namespace gavel::daemon {

@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "base/command_line.h"
-#include "daemon/bootstrap.h"
+#include "daemon/startup/bootstrap.h"
 #include "daemon/config/help_text.h"
 #include "daemon/recover/recover.h"
 #include "daemon/recover/recovery.h"

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "core/membership/roster.h"
-#include "daemon/bootstrap.h"
+#include "daemon/startup/bootstrap.h"
 #include "daemon/recover/testimony.h"
 #include "paxos/quorum.h"
 #include "proto/codec.h"

@@ -5,7 +5,7 @@
 
 #include "api/durations.h"
 #include "base/hex.h"
-#include "daemon/complaint.h"
+#include "daemon/logging/complaint.h"
 #include "daemon/recover/old_access.h"
 #include "daemon/recover/recover_report.h"
 

@@ -7,8 +7,8 @@
 #include <optional>
 #include <utility>
 
-#include "daemon/alarm_log.h"
-#include "daemon/log.h"
+#include "daemon/logging/alarm_log.h"
+#include "daemon/logging/log.h"
 #include "daemon/tls/endings.h"
 #include "daemon/tls/objections.h"
 

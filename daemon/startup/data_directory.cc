@@ -1,4 +1,4 @@
-#include "daemon/directory.h"
+#include "daemon/startup/data_directory.h"
 
 #include <algorithm>
 #include <chrono>
@@ -6,11 +6,11 @@
 #include <utility>
 #include <vector>
 
-#include "daemon/bootstrap.h"
-#include "daemon/complaint.h"
-#include "daemon/join.h"
-#include "daemon/stop_request.h"
-#include "daemon/unused.h"
+#include "daemon/startup/bootstrap.h"
+#include "daemon/logging/complaint.h"
+#include "daemon/startup/join.h"
+#include "daemon/process/stop_signals.h"
+#include "daemon/startup/unused_directory.h"
 #include "net/listen.h"
 #include "net/resolver.h"
 #include "persistence/folder.h"

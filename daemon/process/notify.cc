@@ -1,4 +1,4 @@
-#include "daemon/notify.h"
+#include "daemon/process/notify.h"
 
 #include <systemd/sd-daemon.h>
 #include <time.h>

@@ -1,4 +1,4 @@
-#include "daemon/join.h"
+#include "daemon/startup/join.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -17,10 +17,10 @@
 
 #include "base/hex.h"
 #include "core/membership/roster.h"
-#include "daemon/bootstrap.h"
-#include "daemon/complaint.h"
+#include "daemon/startup/bootstrap.h"
+#include "daemon/logging/complaint.h"
 #include "daemon/http_call.h"
-#include "daemon/stop_request.h"
+#include "daemon/process/stop_signals.h"
 #include "daemon/tls/wires.h"
 #include "persistence/folder.h"
 #include "statemachine/levels.h"

@@ -1,9 +1,9 @@
-#include "daemon/unused.h"
+#include "daemon/startup/unused_directory.h"
 
 #include <algorithm>
 #include <variant>
 
-#include "daemon/bootstrap.h"
+#include "daemon/startup/bootstrap.h"
 #include "persistence/folder.h"
 #include "persistence/survivor.h"
 #include "proto/codec.h"

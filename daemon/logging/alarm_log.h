@@ -1,7 +1,7 @@
 #pragma once
 
 #include "alarms/catalogue.h"
-#include "daemon/log.h"
+#include "daemon/logging/log.h"
 
 namespace gavel::daemon {
 

@@ -5,7 +5,7 @@
 #include <mutex>
 #include <thread>
 
-#include "daemon/notify.h"
+#include "daemon/process/notify.h"
 
 namespace gavel::daemon {
 

@@ -1,13 +1,13 @@
-#include "daemon/listening.h"
+#include "daemon/startup/listening.h"
 
 #include <algorithm>
 #include <chrono>
 #include <utility>
 
-#include "daemon/complaint.h"
-#include "daemon/log.h"
-#include "daemon/manager_patience.h"
-#include "daemon/stop_request.h"
+#include "daemon/logging/complaint.h"
+#include "daemon/logging/log.h"
+#include "daemon/process/manager_patience.h"
+#include "daemon/process/stop_signals.h"
 #include "net/listen.h"
 #include "net/local_socket.h"
 #include "net/resolver.h"

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "daemon/log_events.h"
+#include "daemon/logging/log_events.h"
 
 // The member's diary: one line per event, with named fields. Never holds values of keys, nor tokens
 // of access; control characters arrive escaped.

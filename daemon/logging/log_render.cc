@@ -4,7 +4,7 @@
 
 #include "base/hex.h"
 #include "base/utf8.h"
-#include "daemon/log.h"
+#include "daemon/logging/log.h"
 
 namespace gavel::daemon::log {
 namespace {

@@ -1,4 +1,4 @@
-#include "daemon/log.h"
+#include "daemon/logging/log.h"
 
 #include <poll.h>
 #include <sys/stat.h>

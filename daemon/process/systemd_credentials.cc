@@ -1,4 +1,4 @@
-#include "daemon/systemd_credentials.h"
+#include "daemon/process/systemd_credentials.h"
 
 #include <unistd.h>
 

@@ -1,7 +1,7 @@
-#include "daemon/request_log.h"
+#include "daemon/logging/request_log.h"
 
 #include "base/traceparent.h"
-#include "daemon/log.h"
+#include "daemon/logging/log.h"
 
 namespace gavel::daemon {
 

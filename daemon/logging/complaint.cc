@@ -1,11 +1,11 @@
-#include "daemon/complaint.h"
+#include "daemon/logging/complaint.h"
 
 #include <algorithm>
 #include <cstdio>
 
 #include "base/hex.h"
 #include "base/utf8.h"
-#include "daemon/log.h"
+#include "daemon/logging/log.h"
 #include "tls/token.h"
 
 namespace gavel::daemon {
