@@ -32,7 +32,7 @@
 #include "daemon/config/settings.h"
 #include "daemon/process/stop_signals.h"
 #include "daemon/process/systemd_credentials.h"
-#include "daemon/tls/wires.h"
+#include "daemon/tls/tls_manager.h"
 #include "daemon/startup/unused_directory.h"
 #include "daemon/version.h"
 #include "persistence/failure.h"

@@ -5,7 +5,7 @@
 
 #include "base/result.h"
 #include "tls/key.h"
-#include "tls/trust.h"
+#include "tls/trust_store.h"
 
 // From the files that options name to what they hold. An error names the option and the file.
 namespace gavel::tls {

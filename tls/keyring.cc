@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "tls/context.h"
-#include "tls/verdict.h"
+#include "tls/port_verification.h"
 
 namespace gavel::tls {
 namespace {

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <optional>
 #include <utility>
-#include "tls/saved_text.h"
+#include "tls/text_encoding.h"
 
 namespace gavel::tls {
 namespace {

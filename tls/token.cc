@@ -14,7 +14,7 @@
 
 #include "base/hex.h"
 #include "base/invariant.h"
-#include "tls/saved_text.h"
+#include "tls/text_encoding.h"
 
 namespace gavel::tls {
 namespace {

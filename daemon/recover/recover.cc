@@ -20,7 +20,7 @@
 #include "daemon/recover/recover_report.h"
 #include "daemon/recover/recovery.h"
 #include "daemon/recover/restore.h"
-#include "daemon/recover/testimony.h"
+#include "daemon/recover/directory_consistency.h"
 #include "persistence/failure.h"
 #include "persistence/new_member.h"
 #include "statemachine/access/book.h"

@@ -7,8 +7,8 @@
 #include "api/durations.h"
 #include "base/hex.h"
 #include "daemon/logging/complaint.h"
-#include "daemon/recover/old_access.h"
-#include "daemon/recover/testimony.h"
+#include "daemon/recover/access_report.h"
+#include "daemon/recover/directory_consistency.h"
 #include "statemachine/refounding.h"
 
 namespace gavel::daemon {

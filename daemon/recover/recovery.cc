@@ -7,7 +7,7 @@
 
 #include "core/membership/roster.h"
 #include "daemon/startup/bootstrap.h"
-#include "daemon/recover/testimony.h"
+#include "daemon/recover/directory_consistency.h"
 #include "paxos/quorum.h"
 #include "proto/codec.h"
 

@@ -6,7 +6,7 @@
 #include "api/durations.h"
 #include "base/hex.h"
 #include "daemon/logging/complaint.h"
-#include "daemon/recover/old_access.h"
+#include "daemon/recover/access_report.h"
 #include "daemon/recover/recover_report.h"
 
 namespace gavel::daemon {

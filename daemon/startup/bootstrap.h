@@ -9,7 +9,7 @@
 #include "base/address.h"
 #include "base/result.h"
 #include "daemon/config/options.h"
-#include "daemon/peers/address_book.h"
+#include "core/membership/address_book.h"
 #include "paxos/types.h"
 #include "persistence/identity.h"
 #include "statemachine/types.h"

@@ -21,7 +21,7 @@
 #include "daemon/logging/complaint.h"
 #include "daemon/http_call.h"
 #include "daemon/process/stop_signals.h"
-#include "daemon/tls/wires.h"
+#include "daemon/tls/tls_manager.h"
 #include "persistence/folder.h"
 #include "statemachine/levels.h"
 

@@ -1,4 +1,4 @@
-#include "daemon/tls/endings.h"
+#include "daemon/tls/certificate_expiry.h"
 
 #include <algorithm>
 #include <optional>

@@ -1,4 +1,4 @@
-#include "daemon/recover/old_access.h"
+#include "daemon/recover/access_report.h"
 
 #include <map>
 #include <nlohmann/json.hpp>

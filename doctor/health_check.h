@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "doctor/accounts.h"
+#include "doctor/member_status.h"
 
 namespace gavel::doctor {
 

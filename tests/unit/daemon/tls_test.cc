@@ -3,9 +3,9 @@
 #include <string>
 #include <vector>
 
-#include "daemon/options.h"
-#include "daemon/tls/endings.h"
-#include "daemon/tls/recent_callers.h"
+#include "daemon/config/options.h"
+#include "daemon/tls/certificate_expiry.h"
+#include "daemon/tls/recent_clients.h"
 
 namespace gavel::daemon {
 namespace {

@@ -1,4 +1,4 @@
-#include "daemon/tls/wires.h"
+#include "daemon/tls/tls_manager.h"
 
 #include <sys/prctl.h>
 
@@ -9,8 +9,8 @@
 
 #include "daemon/logging/alarm_log.h"
 #include "daemon/logging/log.h"
-#include "daemon/tls/endings.h"
-#include "daemon/tls/objections.h"
+#include "daemon/tls/certificate_expiry.h"
+#include "daemon/tls/credential_checks.h"
 
 namespace gavel::daemon {
 namespace {

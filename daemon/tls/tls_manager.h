@@ -11,8 +11,8 @@
 #include "api/tls_options.h"
 #include "base/result.h"
 #include "daemon/peers/peer_tls.h"
-#include "daemon/tls/objections.h"
-#include "daemon/tls/recent_callers.h"
+#include "daemon/tls/credential_checks.h"
+#include "daemon/tls/recent_clients.h"
 #include "daemon/config/tls_settings.h"
 #include "tls/keyring.h"
 

@@ -1,4 +1,4 @@
-#include "tls/verdict.h"
+#include "tls/port_verification.h"
 
 #include <openssl/x509_vfy.h>
 

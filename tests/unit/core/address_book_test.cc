@@ -1,4 +1,4 @@
-#include "daemon/peers/address_book.h"
+#include "core/membership/address_book.h"
 
 #include <gmock/gmock.h>
 

@@ -1,4 +1,4 @@
-#include "doctor/examination.h"
+#include "doctor/health_check.h"
 
 #include <algorithm>
 #include <map>

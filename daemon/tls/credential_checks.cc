@@ -1,10 +1,10 @@
-#include "daemon/tls/objections.h"
+#include "daemon/tls/credential_checks.h"
 
 #include <openssl/x509_vfy.h>
 
 #include <algorithm>
 
-#include "tls/verdict.h"
+#include "tls/port_verification.h"
 
 namespace gavel::daemon {
 namespace {

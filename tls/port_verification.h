@@ -1,7 +1,7 @@
 #pragma once
 
 #include "base/result.h"
-#include "tls/trust.h"
+#include "tls/trust_store.h"
 
 namespace gavel::tls {
 

@@ -1,4 +1,4 @@
-#include "daemon/recover/testimony.h"
+#include "daemon/recover/directory_consistency.h"
 
 #include <algorithm>
 #include <map>

@@ -1,4 +1,4 @@
-#include "tls/saved_text.h"
+#include "tls/text_encoding.h"
 
 #include "base/utf8.h"
 
