@@ -15,13 +15,13 @@
 
 #include "base/result.h"
 #include "core/gateway.h"
-#include "core/leader/clock_book.h"
+#include "core/leader/cluster_clock.h"
 #include "core/leader/lease_book.h"
 #include "core/membership/member_plan.h"
-#include "core/membership/rise.h"
-#include "core/requests/absences.h"
-#include "core/requests/lock_line.h"
-#include "core/requests/sluice.h"
+#include "core/membership/format_upgrade.h"
+#include "core/requests/abandoned_waits.h"
+#include "core/requests/lock_admission_queue.h"
+#include "core/requests/admission_queue.h"
 #include "core/snapshot/snapshot_sink.h"
 #include "core/state/dirty_rows.h"
 #include "core/state/hash_book.h"
@@ -149,7 +149,7 @@ public:
         LeaseBook::Pace pace{};  // At each tick: what is due for many at once is spread out.
         Sluice::Limits sluice{};
         LockLine::Limits lock_line{};
-        // Of what one turn executes (core/requests/weight.h), while no more than so much is left
+        // Of what one turn executes (core/requests/cost.h), while no more than so much is left
         // for the next.
         std::uint64_t turn_weight = 1 << 20;
         std::size_t unexecuted = 1'024;

@@ -4,7 +4,7 @@
 
 #include "core/core.h"
 #include "core/membership/member_plan.h"
-#include "core/requests/weight.h"
+#include "core/requests/cost.h"
 #include "proto/codec.h"
 
 namespace gavel::core {

@@ -6,7 +6,7 @@
 
 #include "core/core.h"
 #include "core/membership/roster.h"
-#include "core/requests/weight.h"
+#include "core/requests/cost.h"
 #include "proto/codec.h"
 #include "statemachine/deduplication/repeats.h"
 #include "statemachine/rows/rows.h"

@@ -33,7 +33,7 @@ void add_once(std::vector<Address>& addresses, const std::optional<Address>& add
 
 }  // namespace
 
-AddressBook::AddressBook(const persistence::Identity& self, GivenAddresses given,
+AddressBook::AddressBook(const persistence::Identity& self, ConfiguredAddresses given,
                          const std::string& kept)
     : self_(self.member), given_(std::move(given)), notes_(notes_in(kept)) {
     const Address first = address_in(self.peer_address).value_or(Address{});
@@ -196,7 +196,7 @@ void AddressBook::follow(const statemachine::Globals& globals, statemachine::Tim
     // This member may never have known them, for it came later or got a snapshot.
     for (const auto& removed : globals.removed) {
         if (removed.peer_address.empty() || !has_left(removed.id, globals)) continue;
-        if (globals.elapsed - removed.left_at > call_on_ms) continue;
+        if (globals.elapsed - removed.left_at > notify_removed_ms) continue;
         notes_.try_emplace(removed.id, Note{.told = address_in(removed.peer_address)});
     }
     for (auto& [member, note] : notes_) {
@@ -208,11 +208,11 @@ void AddressBook::follow(const statemachine::Globals& globals, statemachine::Tim
         if (removed == nullptr) return true;
         // Only a removal at level 1 has no time by the age clock.
         return (removed->peer_address.empty() ? now - one.second.left_at
-                                              : globals.elapsed - removed->left_at) > call_on_ms;
+                                              : globals.elapsed - removed->left_at) > notify_removed_ms;
     });
 }
 
-std::map<AddressBook::Number, Address> AddressBook::to_call_on(
+std::map<AddressBook::Number, Address> AddressBook::removed_to_notify(
     const statemachine::Globals& globals) const {
     std::map<Number, Address> absent;
     for (const auto& [member, note] : notes_) {
@@ -223,7 +223,7 @@ std::map<AddressBook::Number, Address> AddressBook::to_call_on(
     return absent;
 }
 
-void AddressBook::on_aware(Number member) {
+void AddressBook::on_removal_acknowledged(Number member) {
     // A note of a leaving without an address keeps the next run from calling.
     notes_[member] = {.left_at = followed_at_};
     followed_.erase(member);

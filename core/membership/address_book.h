@@ -12,7 +12,7 @@
 namespace gavel::daemon {
 
 // What the options of one start say of where members are.
-struct GivenAddresses {
+struct ConfiguredAddresses {
     Address listen{};
     std::optional<Address> advertise{};
     std::map<std::string, Address> by_name{};
@@ -27,7 +27,7 @@ public:
     using Number = statemachine::MemberNumber;
 
     // `kept`: text() of the last run.
-    AddressBook(const persistence::Identity& self, GivenAddresses given, const std::string& kept);
+    AddressBook(const persistence::Identity& self, ConfiguredAddresses given, const std::string& kept);
     std::string text() const;
     // Every address in such a text, by member.
     static std::multimap<Number, Address> addresses_in(const std::string& kept);
@@ -39,17 +39,17 @@ public:
     std::optional<Address> present(Number member, const statemachine::Globals& globals) const;
 
     // By the Hello of a member whose directory is known.
-    void on_told(Number member, const Address& address) { notes_[member].told = address; }
+    void on_advertised(Number member, const Address& address) { notes_[member].told = address; }
     void on_reached(Number member, const Address& numeric) { notes_[member].reached = numeric; }
 
     // A member that was removed may have been away, and know nobody who is left. So it is called
     // on.
     void follow(const statemachine::Globals& globals, statemachine::TimeMs now);
-    std::map<Number, Address> to_call_on(const statemachine::Globals& globals) const;
+    std::map<Number, Address> removed_to_notify(const statemachine::Globals& globals) const;
     // It has executed its own removal.
-    void on_aware(Number member);
+    void on_removal_acknowledged(Number member);
     // Members keep dialling a removed member's last and recorded addresses for this long.
-    static constexpr statemachine::DurationMs call_on_ms = 7LL * 24 * 3'600'000;
+    static constexpr statemachine::DurationMs notify_removed_ms = 7LL * 24 * 3'600'000;
 
 private:
     struct Note {
@@ -70,7 +70,7 @@ private:
     std::vector<Address> named_for(Number member, const statemachine::Globals& globals) const;
 
     Number self_;
-    GivenAddresses given_;
+    ConfiguredAddresses given_;
     std::map<Number, Note> notes_;
     Address own_;
     std::map<Number, Address> contacts_{};  // When this member joined.

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/state/row_pile.h"
+#include "core/state/row_blocks.h"
 #include "statemachine/state.h"
 
 namespace gavel::core {

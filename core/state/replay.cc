@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "core/state/hash_book.h"
-#include "core/requests/weight.h"
+#include "core/requests/cost.h"
 #include "proto/codec.h"
 
 namespace gavel::core {

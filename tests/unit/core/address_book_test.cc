@@ -9,7 +9,7 @@ class AddressBookTest : public testing::Test {
 protected:
     static Address on(const char* host) { return {host, 1}; }
     // Gives the host that the member then tells the others.
-    std::string restart(GivenAddresses given) {
+    std::string restart(ConfiguredAddresses given) {
         book = AddressBook(self, std::move(given), book.text());
         return book.own().host;
     }
@@ -34,7 +34,7 @@ TEST_F(AddressBookTest, FollowsTheListenerOnlyIfTheMemberWasDialledThere) {
 }
 
 TEST_F(AddressBookTest, PrefersWhatAMemberSaidAndKeepsTheRestToTry) {
-    book.on_told(2, on("told"));
+    book.on_advertised(2, on("told"));
     book.on_reached(2, on("::2"));
 
     restart({.listen = on("a"), .by_name = {{"n2", on("given")}}});
@@ -48,40 +48,40 @@ TEST_F(AddressBookTest, CallsOnARemovedMemberForAWeek) {
     remove_the_second();
     restart({.listen = on("a")});
 
-    book.follow(globals, 1 + AddressBook::call_on_ms);
-    EXPECT_EQ(book.to_call_on(globals).at(2), on("b"));
-    book.follow(globals, 2 + AddressBook::call_on_ms);
-    EXPECT_TRUE(book.to_call_on(globals).empty());
+    book.follow(globals, 1 + AddressBook::notify_removed_ms);
+    EXPECT_EQ(book.removed_to_notify(globals).at(2), on("b"));
+    book.follow(globals, 2 + AddressBook::notify_removed_ms);
+    EXPECT_TRUE(book.removed_to_notify(globals).empty());
 }
 
 TEST_F(AddressBookTest, CallsForAWeekOnARemovedMemberThatOnlyTheStateKnows) {
     globals.next_member = 5;
-    globals.elapsed = 2 + AddressBook::call_on_ms;
+    globals.elapsed = 2 + AddressBook::notify_removed_ms;
     globals.removed = {{.id = 3, .peer_address = "c:1", .left_at = 1},
                        {.id = 4, .peer_address = "d:1", .left_at = 2}};
     book.follow(globals, 1);
-    EXPECT_THAT(book.to_call_on(globals), testing::ElementsAre(testing::Pair(4, on("d"))));
+    EXPECT_THAT(book.removed_to_notify(globals), testing::ElementsAre(testing::Pair(4, on("d"))));
 
-    book.on_aware(4);
+    book.on_removal_acknowledged(4);
     book.follow(globals, 2);
-    EXPECT_TRUE(book.to_call_on(globals).empty());
+    EXPECT_TRUE(book.removed_to_notify(globals).empty());
 
     AddressBook next_run({.member = 1}, {}, book.text());
     next_run.follow(globals, 3);
-    EXPECT_TRUE(next_run.to_call_on(globals).empty());
+    EXPECT_TRUE(next_run.removed_to_notify(globals).empty());
 }
 
 TEST_F(AddressBookTest, CallsOnNobodyWhoKnowsOfItsRemoval) {
     remove_the_second();
 
-    book.on_aware(2);
+    book.on_removal_acknowledged(2);
 
     book.follow(globals, 2);
-    EXPECT_TRUE(book.to_call_on(globals).empty());
+    EXPECT_TRUE(book.removed_to_notify(globals).empty());
 }
 
 TEST_F(AddressBookTest, TakesFromListsOnlyWhatHasChanged) {
-    GivenAddresses given{
+    ConfiguredAddresses given{
         .listen = on("0.0.0.0"), .by_name = {{"n1", on("c")}}, .founders = {{1, on("a")}}};
     EXPECT_EQ(restart(given), "c");
     given.by_name.clear();
@@ -118,7 +118,7 @@ TEST_F(AddressBookTest, CallsOnNoFounderThatLeftBeforeThisMemberJoined) {
     globals.next_member = 4;
     book.follow(globals, 2);
 
-    EXPECT_TRUE(book.to_call_on(globals).empty());
+    EXPECT_TRUE(book.removed_to_notify(globals).empty());
 }
 
 TEST_F(AddressBookTest, CallsOnWhoLeftBeforeItsFirstStateThoughItWasRestarted) {
@@ -131,12 +131,12 @@ TEST_F(AddressBookTest, CallsOnWhoLeftBeforeItsFirstStateThoughItWasRestarted) {
     globals.removed.push_back({.id = 2});
     globals.next_member = 4;
     book.follow(globals, 2);
-    EXPECT_THAT(book.to_call_on(globals), testing::ElementsAre(testing::Pair(2, on("b"))));
+    EXPECT_THAT(book.removed_to_notify(globals), testing::ElementsAre(testing::Pair(2, on("b"))));
 
-    book.on_aware(2);
+    book.on_removal_acknowledged(2);
     restart({.listen = on("c")});
     book.follow(globals, 3);
-    EXPECT_TRUE(book.to_call_on(globals).empty());
+    EXPECT_TRUE(book.removed_to_notify(globals).empty());
 }
 
 TEST_F(AddressBookTest, PrefersTheRecordOfAnUnclaimedMemberToItsContact) {
@@ -152,13 +152,13 @@ TEST_F(AddressBookTest, CallsAtTheRecordedAddressOfARemovedMemberWhateverTheCloc
     remove_the_second();
     globals.removed[0].peer_address = "new:1";
 
-    book.follow(globals, 100 * AddressBook::call_on_ms);
-    EXPECT_THAT(book.to_call_on(globals), testing::ElementsAre(testing::Pair(2, on("b"))));
+    book.follow(globals, 100 * AddressBook::notify_removed_ms);
+    EXPECT_THAT(book.removed_to_notify(globals), testing::ElementsAre(testing::Pair(2, on("b"))));
     EXPECT_THAT(book.candidates(2, globals), testing::ElementsAre(on("new")));
 
-    globals.elapsed = AddressBook::call_on_ms + 1;
+    globals.elapsed = AddressBook::notify_removed_ms + 1;
     book.follow(globals, 1);
-    EXPECT_TRUE(book.to_call_on(globals).empty());
+    EXPECT_TRUE(book.removed_to_notify(globals).empty());
 }
 
 }  // namespace

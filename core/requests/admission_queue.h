@@ -17,7 +17,7 @@ namespace gavel::core {
 // number and was sent nowhere, so it can still be refused with "nothing was done".
 class Sluice {
 public:
-    struct Limits {                           // Of weights (core/requests/weight.h).
+    struct Limits {                           // Of weights (core/requests/cost.h).
         std::uint64_t heavy = 8U << 10U;      // Lighter commands pass by.
         std::uint64_t under_way = 1U << 20U;  // Beside light commands; else four times as much.
         std::uint64_t waiting = 64U << 20U;

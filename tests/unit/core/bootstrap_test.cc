@@ -1,4 +1,4 @@
-#include "core/membership/founding.h"
+#include "core/membership/bootstrap.h"
 
 #include <gmock/gmock.h>
 

@@ -1,4 +1,4 @@
-#include "core/requests/sluice.h"
+#include "core/requests/admission_queue.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "core/leader/clock_book.h"
+#include "core/leader/cluster_clock.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "core/requests/weight.h"
+#include "core/requests/cost.h"
 
 #include <algorithm>
 #include <string>

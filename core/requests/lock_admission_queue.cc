@@ -1,8 +1,8 @@
-#include "core/requests/lock_line.h"
+#include "core/requests/lock_admission_queue.h"
 
 #include <algorithm>
 
-#include "core/requests/weight.h"
+#include "core/requests/cost.h"
 
 namespace gavel::core {
 namespace {

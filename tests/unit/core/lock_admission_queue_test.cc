@@ -1,4 +1,4 @@
-#include "core/requests/lock_line.h"
+#include "core/requests/lock_admission_queue.h"
 
 #include <gmock/gmock.h>
 

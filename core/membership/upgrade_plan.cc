@@ -1,4 +1,4 @@
-#include "core/membership/rise_plan.h"
+#include "core/membership/upgrade_plan.h"
 
 #include <optional>
 

@@ -1,10 +1,10 @@
-#include "core/requests/sluice.h"
+#include "core/requests/admission_queue.h"
 
 #include <gmock/gmock.h>
 
 #include <memory>
 
-#include "core/requests/weight.h"
+#include "core/requests/cost.h"
 #include "tests/unit/core/core_cluster.h"
 
 namespace gavel::core {

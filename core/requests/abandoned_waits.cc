@@ -1,4 +1,4 @@
-#include "core/requests/absences.h"
+#include "core/requests/abandoned_waits.h"
 
 #include <algorithm>
 #include <cstdint>

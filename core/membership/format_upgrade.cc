@@ -1,4 +1,4 @@
-#include "core/membership/rise.h"
+#include "core/membership/format_upgrade.h"
 
 #include <algorithm>
 

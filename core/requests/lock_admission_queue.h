@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/requests/sluice.h"
+#include "core/requests/admission_queue.h"
 #include "statemachine/machine.h"
 
 namespace gavel::core {
@@ -20,7 +20,7 @@ namespace gavel::core {
 class LockLine {
 public:
     struct Limits {
-        std::uint64_t under_way = 1U << 20U;  // Of weights (core/requests/weight.h), from all lines.
+        std::uint64_t under_way = 1U << 20U;  // Of weights (core/requests/cost.h), from all lines.
         std::size_t waiting = 16'384;         // Acquires in one line.
     };
     struct Line {
