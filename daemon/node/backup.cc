@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "base/hex.h"
-#include "daemon/bootstrap.h"
+#include "daemon/startup/bootstrap.h"
 #include "proto/codec.h"
 #include "proto/row_order.h"
 #include "statemachine/rows/row_hash.h"

@@ -7,7 +7,7 @@
 
 #include "base/append_all.h"
 #include "base/invariant.h"
-#include "daemon/log.h"
+#include "daemon/logging/log.h"
 #include "daemon/node/machine_loading.h"
 #include "daemon/node/row_order.h"
 #include "proto/codec.h"

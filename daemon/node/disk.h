@@ -11,10 +11,10 @@
 
 #include "core/core.h"
 #include "core/snapshot/snapshot_source.h"
-#include "daemon/node/job_line.h"
+#include "daemon/node/job_queue.h"
 #include "daemon/node/leisure.h"
 #include "daemon/node/right_of_way.h"
-#include "daemon/node/room.h"
+#include "core/policy/disk_budget.h"
 #include "daemon/node/writer.h"
 #include "persistence/log/log_store.h"
 #include "persistence/state/state_store.h"

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <functional>
 
-#include "daemon/node/memory_policy.h"
+#include "core/policy/memory_policy.h"
 
 namespace gavel::daemon {
 

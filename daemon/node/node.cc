@@ -11,7 +11,7 @@
 #include "api/numbers.h"
 #include "base/hash.h"
 #include "core/membership/roster.h"
-#include "daemon/log.h"
+#include "daemon/logging/log.h"
 #include "daemon/node/clock.h"
 #include "daemon/node/node_impl.h"
 
@@ -384,7 +384,7 @@ core::Failure::Kind Node::Impl::unavailable() const {
 // A founding or an installation that takes longer than a moment sends clients on at once.
 // A request that has the time waits for a new cluster's rise: a change of members would prevent it.
 bool Node::Impl::holds_requests(std::chrono::milliseconds timeout) const {
-    const bool has_time = timeout > std::chrono::milliseconds(2 * core::Rise::awaited_ms);
+    const bool has_time = timeout > std::chrono::milliseconds(2 * core::FormatUpgrade::awaited_ms);
     if (has_time && awaits_first_rise()) return true;
     return is_beginning() && (core_ || Clock::now() - began_at_ < std::chrono::seconds(1));
 }

@@ -14,7 +14,7 @@
 #include "base/result.h"
 #include "core/core.h"
 #include "core/gateway.h"
-#include "daemon/peers/address_book.h"
+#include "core/membership/address_book.h"
 #include "daemon/peers/peer_tls.h"
 #include "paxos/options.h"
 #include "persistence/log/log_store.h"
@@ -33,7 +33,7 @@ public:
     struct Options {
         std::vector<statemachine::Member> initial_members{};
         std::vector<Address> peer_listen{};  // Numeric.
-        GivenAddresses given{};
+        ConfiguredAddresses given{};
         PeerTls peer_tls{};
         std::string client_address{};  // As told to the other members and to clients.
         std::string host_name{};
@@ -46,7 +46,7 @@ public:
         statemachine::Limits state_limits{};
         std::set<paxos::Slot> skipped_slots{};  // As Core::Config::skipped.
         bool begins_by_clock =
-            true;  // As a founder; false: at slot 1 (core/membership/founding.h).
+            true;  // As a founder; false: at slot 1 (core/membership/bootstrap.h).
         // Until the state has access control, nobody but an operator at the socket is served.
         bool requires_access{};
         bool joins_with_access{};                                // Likewise, until it has a state.
@@ -63,7 +63,7 @@ public:
         std::function<std::vector<Alarm>()> audit_alarms{};
         // Likewise, if this member has TLS: the names of those with which it speaks plain, and
         // what its own certificate has to name.
-        std::function<void(std::vector<std::string> plain, RecordedNames own)> on_wires{};
+        std::function<void(std::vector<std::string> plain, MemberNames own)> on_wires{};
     };
 
     // Recovers, verifying what it reads; listens for peers. The error is one line for an operator.

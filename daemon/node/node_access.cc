@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "daemon/log.h"
+#include "daemon/logging/log.h"
 #include "daemon/node/node_impl.h"
 #include "statemachine/access/book.h"
 

@@ -1,6 +1,6 @@
 // Node: where the other members are.
 #include "core/membership/roster.h"
-#include "daemon/log.h"
+#include "daemon/logging/log.h"
 #include "daemon/node/node_impl.h"
 
 namespace gavel::daemon {
@@ -46,7 +46,7 @@ void Node::Impl::note_address(const proto::Hello& hello) {
         log::write(log::member_address_changed,
                    {{"member", hello.member}, {"to", hello.peer_address}});
     }
-    book_.on_told(hello.member, *told);
+    book_.on_advertised(hello.member, *told);
     if (peers_->connected({hello.member}))
         book_.on_reached(hello.member, peers_->reached_at({hello.member}));
 }
@@ -66,7 +66,7 @@ void Node::Impl::follow_moves() {
 void Node::Impl::call_on_the_removed() {
     call_at_ = Clock::now() + call_interval;
     const auto unaware_before = std::exchange(unaware_, {});
-    for (const auto& [member, address] : book_.to_call_on(globals())) {
+    for (const auto& [member, address] : book_.removed_to_notify(globals())) {
         peers_->call_on({member}, address);
         if (!core_->is_dismissed(member)) continue;
         unaware_.insert(member);

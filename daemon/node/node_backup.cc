@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include "daemon/log.h"
+#include "daemon/logging/log.h"
 #include "daemon/node/checked_snapshot.h"
 #include "daemon/node/node_impl.h"
 

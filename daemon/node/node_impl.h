@@ -20,15 +20,15 @@
 
 #include "core/core.h"
 #include "core/membership/acquaintances.h"
-#include "core/membership/founding.h"
+#include "core/membership/bootstrap.h"
 #include "core/snapshot/snapshot_source.h"
 #include "daemon/node/backup.h"
 #include "daemon/node/clients.h"
-#include "daemon/node/conditions.h"
-#include "daemon/node/diary.h"
+#include "daemon/node/peer_conditions.h"
+#include "daemon/node/event_logger.h"
 #include "daemon/node/disk.h"
-#include "daemon/node/guest_book.h"
-#include "daemon/node/lobby.h"
+#include "daemon/node/peer_start_recorder.h"
+#include "daemon/node/startup_queue.h"
 #include "daemon/node/memory_monitor.h"
 #include "daemon/node/node.h"
 #include "daemon/node/state_rhythm.h"
@@ -184,7 +184,7 @@ private:
     bool may_vote() const;
     void follow_members();
     void note_others();
-    RecordedNames recorded_names(paxos::MemberId member) const;
+    MemberNames recorded_names(paxos::MemberId member) const;
     void tend_wires();
 
     // Where they are.
@@ -246,7 +246,7 @@ private:
         io_.get_executor()};
     std::unique_ptr<Peers> peers_;
     Haste haste_{{identity_.member}, options_.protocol.learner_mode};
-    std::optional<core::Founding> founding_;  // Before the first core of a founder.
+    std::optional<core::Bootstrap> founding_;  // Before the first core of a founder.
     std::optional<core::Core> core_;
     Lobby lobby_;
     Clients clients_;

@@ -8,8 +8,8 @@
 
 #include "base/thread_name.h"
 #include "core/membership/roster.h"
-#include "daemon/bootstrap.h"
-#include "daemon/log.h"
+#include "daemon/startup/bootstrap.h"
+#include "daemon/logging/log.h"
 #include "daemon/node/clock.h"
 #include "daemon/node/log_replay.h"
 #include "daemon/node/machine_loading.h"

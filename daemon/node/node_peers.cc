@@ -4,8 +4,8 @@
 
 #include "core/membership/admission.h"
 #include "core/membership/roster.h"
-#include "daemon/bootstrap.h"
-#include "daemon/log.h"
+#include "daemon/startup/bootstrap.h"
+#include "daemon/logging/log.h"
 #include "daemon/node/node_impl.h"
 #include "proto/levels.h"
 
@@ -231,7 +231,7 @@ void Node::Impl::receive(paxos::MemberId from, proto::PeerMessage&& message) {
     if (!core_) return;
     const auto* removal = report != nullptr ? core::find_removed(globals(), from.number) : nullptr;
     if (removal != nullptr && report->durable + 1 >= removal->first_slot)
-        book_.on_aware(from.number);
+        book_.on_removal_acknowledged(from.number);
     // Any message may be lost, and these are sent again; what was taken could not be.
     const bool must_wait = ((disk_.is_overloaded() || lacks_room()) && brings_records(message)) ||
                            (cannot_write() && leads_to_a_promise(message));
@@ -278,8 +278,8 @@ void Node::Impl::follow_members() {
     peers_->set_others(addresses());
 }
 
-RecordedNames Node::Impl::recorded_names(paxos::MemberId member) const {
-    RecordedNames names;
+MemberNames Node::Impl::recorded_names(paxos::MemberId member) const {
+    MemberNames names;
     const auto add_recorded = [&](const auto& known) {
         // At level 1 a removal leaves no address. That member still has to be told of it.
         const auto address = parse_address(known.peer_address);

@@ -5,8 +5,8 @@
 
 #include "alarms/catalogue.h"
 #include "core/alarms.h"
-#include "daemon/alarm_log.h"
-#include "daemon/log.h"
+#include "daemon/logging/alarm_log.h"
+#include "daemon/logging/log.h"
 #include "daemon/node/node_impl.h"
 
 namespace gavel::daemon {

@@ -18,7 +18,7 @@ namespace {
 // rows are sorted by a copy of a few bytes, and equal ones by their next few.
 class RowSorter {
 public:
-    RowSorter(core::RowPile& pile, const std::function<void()>& between) : between_(between) {
+    RowSorter(core::RowBlocks& pile, const std::function<void()>& between) : between_(between) {
         places_.reserve(pile.size());
         for (std::size_t at = 0; at < pile.size(); ++at, step())
             places_.push_back({static_cast<std::uint64_t>(pile[at].key.table), &pile[at]});
@@ -93,7 +93,7 @@ private:
 
 }  // namespace
 
-std::vector<statemachine::Row> in_order(core::RowPile pile, const std::function<void()>& between) {
+std::vector<statemachine::Row> in_order(core::RowBlocks pile, const std::function<void()>& between) {
     return RowSorter(pile, between).take();
 }
 

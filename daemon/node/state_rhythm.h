@@ -16,7 +16,7 @@ public:
     static constexpr std::uint64_t commands_at_a_stop_max = 5'000;
     static constexpr std::uint64_t weight_at_a_stop_max = 8U << 20U;
     static constexpr std::size_t rows_max = 256U << 10U;      // LMDB holds their pages in memory.
-    static constexpr std::uint64_t weight_max = 128U << 20U;  // core/requests/weight.h
+    static constexpr std::uint64_t weight_max = 128U << 20U;  // core/requests/cost.h
     // Commands with many rows or large values share few pages, so to gather more saves little. And
     // the syncs of the log wait behind all that a commit gives the disk.
     static constexpr std::size_t rows_in_bulk = 64U << 10U;

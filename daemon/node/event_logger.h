@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/gateway.h"
-#include "daemon/log.h"
+#include "daemon/logging/log.h"
 
 namespace gavel::daemon {
 

@@ -1,4 +1,4 @@
-#include "daemon/node/guest_book.h"
+#include "daemon/node/peer_start_recorder.h"
 
 namespace gavel::daemon {
 

@@ -1,4 +1,4 @@
-#include "daemon/node/conditions.h"
+#include "daemon/node/peer_conditions.h"
 
 #include <algorithm>
 

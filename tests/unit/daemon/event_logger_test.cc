@@ -1,4 +1,4 @@
-#include "daemon/node/diary.h"
+#include "daemon/node/event_logger.h"
 
 #include <gmock/gmock.h>
 

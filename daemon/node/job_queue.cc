@@ -1,4 +1,4 @@
-#include "daemon/node/job_line.h"
+#include "daemon/node/job_queue.h"
 
 namespace gavel::daemon {
 

@@ -1,4 +1,4 @@
-#include "daemon/node/memory_policy.h"
+#include "core/policy/memory_policy.h"
 
 #include <gmock/gmock.h>
 

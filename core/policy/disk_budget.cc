@@ -1,4 +1,4 @@
-#include "daemon/node/room.h"
+#include "core/policy/disk_budget.h"
 
 #include <algorithm>
 

@@ -1,10 +1,10 @@
-#include "daemon/node/diary.h"
+#include "daemon/node/event_logger.h"
 
 #include <algorithm>
 
 #include "api/durations.h"
 #include "api/numbers.h"
-#include "daemon/alarm_log.h"
+#include "daemon/logging/alarm_log.h"
 
 namespace gavel::daemon {
 namespace {
