@@ -14,7 +14,8 @@ namespace {
 thread_local bool syncs_gently = false;
 
 bool write_in_slices(int file) {
-    constexpr std::uint64_t slices_max = 2'048;  // Each waits for the disk, however little it has.
+    // Each slice waits for the disk, however few dirty pages it has.
+    constexpr std::uint64_t slices_max = 2'048;
     struct stat status {};
     if (::fstat(file, &status) != 0) return true;
     const auto size = static_cast<std::uint64_t>(status.st_size);

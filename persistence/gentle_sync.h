@@ -4,19 +4,19 @@
 
 namespace gavel::persistence {
 
-// A sync of the log waits behind two slices: one for its write, and one for its flush.
+// A log sync waits for two slices: one before its write, and one before its flush.
 inline constexpr std::uint64_t slice_bytes = 256U << 10U;
 
-// Gives the disk that part of the file, and waits. False: a write has failed, and errno says why.
-// The system tells that only once, so the sync that follows would succeed.
+// Writes that range of the file to disk and waits for it. Returns false and sets errno if a write
+// failed. The kernel reports such a failure only once, so a following sync would succeed.
 bool write_slice(int file, std::uint64_t at, std::uint64_t bytes);
 
-// A sync gives the disk all that a file has changed at once, and each sync of the log waits behind
-// it: 100 to 200 ms after a large commit of the state. While this object lives, fdatasync(2) on its
-// thread first writes the file a slice at a time, so the log gets its turns in between.
+// A sync submits all dirty pages of a file at once, and log syncs queue behind them for 100 to 200
+// ms after a large state commit. While this object exists, fdatasync(2) on its thread first writes
+// the file in slices, so that log syncs can run in between.
 //
-// LMDB writes and syncs in one call, and has no hook between the two. So the program defines
-// fdatasync itself, and passes each call on to the system's.
+// LMDB writes and syncs in one call and has no hook between the two. The program therefore defines
+// fdatasync itself, and forwards each call to the C library.
 class GentleSync {
 public:
     GentleSync();

@@ -12,10 +12,10 @@
 namespace gavel::persistence {
 namespace {
 
-// Both halves of the journal, and the transactions that cut.
+// This covers both halves of the journal, and the transactions that truncate the log.
 constexpr std::uint64_t log_reserve_bytes = 32ULL << 20;
 
-// A disk that cannot even tell this fails its next write, too, which ends the member.
+// A failure is ignored here. Such a disk also fails its next write, which terminates the process.
 struct stat facts_of(int file) {
     struct stat facts {};
     if (::fstat(file, &facts) != 0) facts.st_nlink = 1;
@@ -63,7 +63,7 @@ Volume::~Volume() {
     ::close(folder_);
 }
 
-// A file that was moved, or has a hard link elsewhere, is lost to the next start, too.
+// The next start also misses a file that was moved, or that survives only as a hard link elsewhere.
 bool Volume::lacks_a_name() const {
     return journal_.has_lost_its_name(folder_, "log/journal") ||
            log_.has_lost_its_name(folder_, "log/data.mdb") ||

@@ -5,34 +5,36 @@
 
 namespace gavel::persistence {
 
-// What a data directory has of its volume, and what is left there.
+// The disk space that a data directory uses, and the free space on its volumes.
 struct Space {
-    // Stands for the sizes of a file system that tells none.
+    // This is used for a file system that reports no sizes.
     static constexpr std::uint64_t boundless = 1ULL << 52;
 
     struct OfFile {
-        std::uint64_t file_bytes{};  // With what is reserved behind its end.
+        std::uint64_t file_bytes{};  // This includes the blocks reserved after the end of the file.
         std::uint64_t free_bytes = boundless;
         std::uint64_t volume_bytes = boundless;
     };
     struct OfState {
-        OfFile space{};  // Of all its files.
+        OfFile space{};  // This covers all files of the state.
         std::uint64_t device{};
         bool lost_a_file{};
     };
     OfFile log{};
     OfFile state{};
-    bool is_one_volume = true;  // An operator may have mounted another one for either.
-    bool lost_a_file{};         // It has no name any more: no later start finds what it is given.
+    // An operator may have mounted separate volumes for the log and the state.
+    bool is_one_volume = true;
+    // A file was deleted or moved, so the next start will not find what is written to it.
+    bool lost_a_file{};
 };
 
-// Facts of an open file or folder.
+// These functions take the descriptor of an open file or folder.
 std::uint64_t allocated_bytes(int file);
 std::uint64_t device_of(int file);
 bool has_no_name(int file);
 Space::OfFile space_beside(int file, std::uint64_t file_bytes);
 
-// A file that grows at its end, as its volume sees it.
+// Measures a growing file and its volume, and reserves space after the file's end.
 class VolumeFile {
 public:
     explicit VolumeFile(const std::filesystem::path& path);
@@ -45,8 +47,8 @@ public:
     std::uint64_t device() const { return device_of(file_); }
     bool is_removed() const { return has_no_name(file_); }
     bool has_lost_its_name(int folder, const char* name) const;
-    // Takes blocks behind its end, but gets no larger than `bytes_max` by that. A file system that
-    // cannot reserve is left as it is.
+    // Reserves up to `ahead` bytes after the end, without exceeding `bytes_max` in total. This has
+    // no effect if the file system cannot reserve space.
     void reserve(std::uint64_t ahead, std::uint64_t bytes_max);
 
 private:
@@ -54,8 +56,8 @@ private:
     std::uint64_t reserved_to_ = 0;
 };
 
-// The files of an open data directory, as their volume sees them. A call may take as long as the
-// disk does. One thread at a time.
+// Measures the disk space of an open data directory. Calls may block on the disk, and only one
+// thread at a time may make them.
 class Volume {
 public:
     explicit Volume(const std::filesystem::path& folder);
@@ -64,9 +66,10 @@ public:
     Volume& operator=(const Volume&) = delete;
 
     Space look(const Space::OfState& state) const;
-    // Somebody has removed a file of it. This call is quick, and for any thread.
+    // Returns whether a file of the log was deleted. This call is fast, and any thread may make it.
     bool has_lost_the_log() const { return journal_.is_removed() || log_.is_removed(); }
-    // So the member can cut and vote when another program has filled the volume.
+    // Reserves space so that the member can still truncate its log and vote when another program
+    // fills the volume.
     void reserve_for_log(std::uint64_t bytes_max);
 
 private:

@@ -16,7 +16,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Where a number stands in a page of LMDB, and its bytes: MDB_page, MDB_meta and MDB_node in mdb.c.
+// The offset and size of a number in an LMDB page. See MDB_page, MDB_meta and MDB_node in mdb.c.
 struct Field {
     std::size_t at{};
     std::size_t bytes{};
@@ -29,19 +29,19 @@ constexpr Field root_of_free{80, 8};
 constexpr Field last_page{136, 8};
 constexpr Field transaction{144, 8};
 constexpr std::size_t meta_end = 152;
-// Of a node, from its beginning on.
+// These offsets are relative to the start of a node.
 constexpr Field child{0, 6};
 constexpr Field value_size{0, 4};
 constexpr Field node_flags{4, 2};
 constexpr Field key_size{6, 2};
 constexpr std::size_t node_header_bytes = 8;
 
-constexpr std::uint64_t is_branch = 1;  // Of a page's flags.
-constexpr std::uint64_t is_long = 1;    // Of a node's: its value has pages of its own.
+constexpr std::uint64_t is_branch = 1;  // This is a page flag.
+constexpr std::uint64_t is_long = 1;  // This node flag means that the value has its own pages.
 constexpr std::uint64_t no_page = ~std::uint64_t{0};
 constexpr int levels_max = 32;
 
-// The file ends before, or says what cannot be.
+// This is thrown if the file is too short or its contents are impossible.
 struct Unreadable {};
 
 std::uint64_t number(std::string_view from, Field field, std::size_t node = 0) {
@@ -62,7 +62,7 @@ public:
         const std::string other = read(page_bytes_, meta_end);
         const std::uint64_t first = number(meta, transaction);
         const std::uint64_t second = number(other, transaction);
-        // The first two pages take the commits in turn. In a new file both have none.
+        // Commits alternate between the first two pages. In a new file both numbers are 0.
         has_commits_in_turn_ =
             first + 1 == second || second + 1 == first || (first == 0 && second == 0);
         if (second > first) meta = other;
@@ -92,9 +92,9 @@ private:
         return read(page * page_bytes_ + from, bytes);
     }
 
-    // Those behind the file's end that the tree of free pages names, from that page of it on.
+    // Collects the pages beyond the end of the file that this subtree of the free list contains.
     void note_free(std::uint64_t page, int levels) {
-        // A damaged tree may lead back into itself.
+        // A corrupt tree may contain a cycle.
         if (levels == 0 || ++visited_ > bytes_ / page_bytes_) throw Unreadable{};
         const std::string content = read_page(page, 0, page_bytes_);
         const bool branch = (number(content, flags) & is_branch) != 0;
@@ -114,7 +114,7 @@ private:
             }
         }
     }
-    // A list of them: how many, then each.
+    // The list is a count followed by the page numbers.
     void note_free(std::string_view list) {
         const std::uint64_t count = number(list, {0, 8});
         for (std::uint64_t i = 1; i <= count; ++i) {
@@ -128,7 +128,7 @@ private:
     std::uint64_t page_bytes_{};
     bool has_commits_in_turn_{};
     std::uint64_t free_root_{};
-    std::uint64_t end_{};  // One more than the last page that was ever taken.
+    std::uint64_t end_{};  // This is one more than the highest page ever allocated.
     std::uint64_t visited_{};
     std::set<std::uint64_t> free_behind_{};
 };

@@ -7,11 +7,12 @@
 
 namespace gavel::persistence {
 
-// What LMDB would not notice in the file of an environment. It may lack a page that is in use:
-// reading one behind its end would be a signal, not an error. Free ones may be missing there, for
-// LMDB does not write what one transaction takes and gives back. Or a damaged number may let the
-// commit before the last one pass for the last. Reads the file without LMDB, whose map would be
-// that signal.
+// Checks an environment's file for two faults that LMDB does not detect. First, the file may be too
+// short for a page in use, and reading that page would raise a signal. Free pages may be missing,
+// because LMDB does not write pages that one transaction allocates and frees. Second, a corrupt
+// transaction number can make the previous commit appear to be the latest.
+//
+// The file is read without LMDB, whose memory map would raise that signal.
 std::optional<StorageError> fault_of_file(const std::filesystem::path& file);
 
 }  // namespace gavel::persistence

@@ -9,7 +9,7 @@
 
 namespace gavel::persistence {
 
-// LMDB does not tell where its map is.
+// LMDB does not expose the address of its map.
 MappedPages::MappedPages(const void* inside) {
     const auto address = reinterpret_cast<std::uintptr_t>(inside);  // NOLINT
     std::ifstream maps("/proc/self/maps");
@@ -19,7 +19,7 @@ MappedPages::MappedPages(const void* inside) {
         char dash = 0;
         std::string rights;
         std::istringstream(line) >> std::hex >> begin >> dash >> end >> rights;
-        // Private pages would lose their content.
+        // Private pages would lose their contents.
         if (address < begin || address >= end || !rights.ends_with('s')) continue;
         begin_ = reinterpret_cast<void*>(begin);  // NOLINT
         bytes_ = end - begin;

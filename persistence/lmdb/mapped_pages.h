@@ -4,19 +4,21 @@
 
 namespace gavel::persistence {
 
-// The pages of a file that this process has mapped to read them. Each one that was touched counts
-// as its memory from then on, though the system only caches it.
+// A read-only file mapping of this process. Every page that was touched counts as the process's
+// memory, although it is only in the page cache.
 class MappedPages {
 public:
     MappedPages() = default;
-    // The mapping that holds the address. It must last as long as this object is used.
+    // Finds the mapping that contains the address. It must stay mapped while this object is used.
     explicit MappedPages(const void* inside);
 
-    // The pages stay in the system's cache, and come back when they are read. From any thread.
+    // The pages stay in the page cache, and are mapped again when they are read. Any thread may
+    // call this.
     void release() const;
 
 private:
-    void* begin_ = nullptr;  // Null: the system does not tell, so nothing is released.
+    // This is null if the mapping was not found, and then nothing is released.
+    void* begin_ = nullptr;
     std::size_t bytes_ = 0;
 };
 

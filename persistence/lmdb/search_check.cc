@@ -5,7 +5,7 @@
 namespace gavel::persistence {
 namespace {
 
-// LMDB's pages have at least this size, and begin at multiples of it in the map.
+// LMDB's pages have at least this size, and are aligned to it in the map.
 std::uintptr_t page_of(const lmdb::Cursor::Item& item) {
     constexpr std::uintptr_t page_bytes = 4'096;
     return reinterpret_cast<std::uintptr_t>(item.key.data()) / page_bytes;
@@ -18,7 +18,8 @@ bool SearchCheck::is_found(const lmdb::Cursor::Item& item) const {
     return found && found->data() == item.value.data();
 }
 
-// Where keys rise, a search that finds both ends of a page finds all between them.
+// If the keys are ascending, a search that finds both ends of a page also finds all records between
+// them.
 void SearchCheck::show(const lmdb::Cursor::Item& item) {
     if (is_sound_ && records_ > 0) {
         is_sound_ = transaction_.is_before(table_, last_.key, item.key) &&

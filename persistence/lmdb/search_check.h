@@ -6,12 +6,12 @@
 
 #include "persistence/lmdb/lmdb.h"
 
-// The pages above a table's records hold keys, too. Every search goes by them, and no sum covers
-// them: one wrong bit there hides records that are sound.
+// The branch pages of a table contain keys, too. Every search depends on them, but no checksum
+// covers them, so one flipped bit can hide intact records.
 namespace gavel::persistence {
 
-// Whether a search finds each record in its own place, and they are as many as LMDB counted. It is
-// shown all records of the table in turn, by somebody who reads them anyway.
+// Checks that a search finds every record at its position, and that their number matches LMDB's
+// count. A caller that reads the whole table anyway adds the records in order.
 class SearchCheck {
 public:
     SearchCheck(const lmdb::Transaction& transaction, MDB_dbi table)
@@ -33,7 +33,8 @@ private:
 
 bool is_searchable(const lmdb::Transaction& transaction, MDB_dbi table);
 
-// Cursor::seek() in a table that is ordered by bytes. Throws where the search went astray.
+// This is Cursor::seek() for a table in byte order, but throws if the search ends at a wrong
+// position.
 std::optional<lmdb::Cursor::Item> seek_surely(lmdb::Cursor& cursor, std::string_view key);
 
 }  // namespace gavel::persistence

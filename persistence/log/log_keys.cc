@@ -10,10 +10,12 @@ using lmdb::Cursor;
 using lmdb::IntegerKey;
 using lmdb::Transaction;
 
-// A leader fills every slot up to the last one that a member names, even as damaged.
+// A leader fills every slot up to the highest one that a member reports, even if that entry is
+// corrupt.
 constexpr std::uint64_t leap_max = 65'536;
 
-// Its sum is right for a key that differs in one byte, and that is free between its neighbours.
+// Returns whether the checksum matches a key that differs in one byte and fits between the entry's
+// neighbours.
 bool is_of_another_key(const Transaction& transaction, const RecordTable& log,
                        const Cursor::Item& item, std::uint64_t before, std::uint64_t after) {
     std::string key(item.key);
@@ -41,7 +43,8 @@ bool has_sound_keys(const Transaction& transaction, const RecordTable& log, paxo
         const auto next = cursor.next();
         const std::uint64_t slot = IntegerKey::number_of(item->key);
         const std::uint64_t after = next ? IntegerKey::number_of(next->key) : UINT64_MAX;
-        // Between its two neighbours an entry has no other place, so most need not be read.
+        // An entry between two adjacent slots has only one possible key, so most entries need not
+        // be read.
         const bool is_pinned = slot == before + 1 && after == slot + 1;
         if (!is_pinned && !log.open(transaction, *item, room)) {
             if (slot <= before || (!next && slot - before > leap_max)) return false;

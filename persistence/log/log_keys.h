@@ -6,9 +6,9 @@
 
 namespace gavel::persistence {
 
-// Whether the keys of the log's table tell in which slots the member has entries. The sum of a
-// damaged entry vouches for no key: under a wrong one its own slot would count as never accepted
-// in. The keys must rise (search_check.h). `cut`: the slot before the oldest entry.
+// Returns whether the keys of the log's table reliably show which slots have entries. The checksum
+// of a corrupt entry does not confirm its key, and under a wrong key its real slot would appear
+// empty. The keys must be ascending (search_check.h). `cut` is the slot before the oldest entry.
 bool has_sound_keys(const lmdb::Transaction& transaction, const RecordTable& log, paxos::Slot cut);
 
 }  // namespace gavel::persistence

@@ -14,7 +14,7 @@
 #include "base/result.h"
 #include "paxos/records.h"
 #include "persistence/identity.h"
-#include "persistence/room_wait.h"
+#include "persistence/disk_full_retry.h"
 #include "persistence/storage_error.h"
 #include "proto/acquaintance.h"
 #include "proto/run.h"

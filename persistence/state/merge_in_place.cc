@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "persistence/state/merge_note.h"
+#include "persistence/state/merge_progress.h"
 
 namespace gavel::persistence {
 namespace {
@@ -45,7 +45,8 @@ bool begin_in_place(RowFolder& folder, const Seal& seal, RowChain& chain, std::u
         RowFile::create_part(folder, {1, sources.back()->commits().last}, sources.back()->ending());
     try {
         if (folder.free_front(part->name(), 1)) {
-            folder.sync();  // No note may outlast the part's name.
+            // The part file's name must be durable before a progress file refers to it.
+            folder.sync();
             if (add_to_part(folder, seal, chain, *part, sources, bytes, between)) return true;
         }
     } catch (...) {

@@ -7,11 +7,12 @@
 
 namespace gavel::persistence {
 
-// A step of a merge of all files that needs no room for the state once more. It begins such a
-// merge, or goes on with the chain's. It passes `bytes` of the files, and one name at least. The
-// chain's next sweep frees what it has passed. False: these files cannot be merged so.
+// Performs one step of an in-place merge, which merges all files without needing space for a second
+// copy of the state. It starts such a merge or continues the current one. The step consumes about
+// `bytes` of input, and at least one row. The chain's next sweep frees that input.
 //
-// A step that throws leaves the chain as it was. No other merge may be under way.
+// Returns false if these files cannot be merged in place. A step that throws leaves the chain
+// unchanged. No other merge may be running.
 bool merge_a_step_in_place(RowFolder& folder, const Seal& seal, RowChain& chain,
                            std::uint64_t bytes, const Between& between);
 

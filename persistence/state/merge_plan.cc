@@ -11,7 +11,8 @@ constexpr std::uint64_t not_worth_a_merge = 1U << 20U;
 
 }  // namespace
 
-// A merge writes the state once more. Half of the room beyond that is for the commits meanwhile.
+// A merge writes a second copy of the state. Half of the remaining space is left for concurrent
+// commits.
 std::uint64_t MergePlan::stale_bytes_max() const {
     const std::uint64_t spare = room_bytes - std::min(room_bytes, 2 * live_bytes);
     return std::max(std::clamp(spare / 2, live_bytes / 8, live_bytes), not_worth_a_merge);
@@ -22,8 +23,8 @@ std::uint64_t MergePlan::stale_bytes() const {
     return file_bytes.size() > 1 ? all - std::min(all, live_bytes) : 0;
 }
 
-// Unlike a merge, such a commit has no steps. So it must not be much larger than the changed rows.
-// The room is for a snapshot that begins meanwhile, which then holds all the old files.
+// Unlike a merge, a full rewrite has no steps, so it must not be much larger than the changed rows.
+// It also needs space for a snapshot that starts meanwhile and keeps all old files.
 bool MergePlan::prefers_all_rows(std::uint64_t rows, std::uint64_t commit_bytes) const {
     if (has_snapshots || rows > rows_collected_max) return false;
     if (room_bytes < 4 * (live_bytes + stale_bytes())) return false;
@@ -34,13 +35,13 @@ bool MergePlan::is_worth_a_merge() const {
     return stale_bytes() > std::max(not_worth_a_merge, live_bytes / 64);
 }
 
-// The commit takes its bytes twice: as a file, and in the merge that follows.
+// The commit needs its size twice: for its own file, and in the merge that follows.
 bool MergePlan::must_merge_before(std::uint64_t commit_bytes, std::uint64_t free_bytes) const {
     return is_worth_a_merge() &&
            free_bytes < bytes_to_merge_all() + live_bytes / 16 + 2 * commit_bytes;
 }
 
-// A step writes the largest row at least, and a note with the index of the part.
+// A step may have to write the largest possible row, and a progress file with the part's index.
 bool MergePlan::must_merge_in_place_before(std::uint64_t bytes, std::uint64_t free_bytes) const {
     constexpr std::uint64_t step_bytes = 8U << 20U;
     return is_worth_a_merge() && free_bytes < bytes + step_bytes + live_bytes / 32;
@@ -66,7 +67,8 @@ std::size_t MergePlan::newest_fitting(std::uint64_t free_bytes) const {
     return merged;
 }
 
-// A file is written again only with as much that is newer, so each row is written a few times.
+// A file is rewritten only together with at least as much newer data, so each row is written just a
+// few times.
 std::size_t MergePlan::newest_merged(std::uint64_t free_bytes) const {
     if (file_bytes.size() <= files_max) return 0;
     std::size_t merged = 0;

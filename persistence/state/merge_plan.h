@@ -6,43 +6,43 @@
 
 namespace gavel::persistence {
 
-// Which of the state's files are merged, and how fast. Arithmetic on sizes.
+// Decides which row files to merge, and how fast. It is a pure calculation on sizes.
 struct MergePlan {
     static constexpr std::size_t files_max = 12;
-    // A merge ends before so many commits have followed its beginning.
+    // A merge finishes within this many commits.
     static constexpr std::uint64_t commits_beside_max = 16;
-    // Clients wait while all rows are collected.
+    // This limits a full rewrite, because clients wait while the rows are collected.
     static constexpr std::uint64_t rows_collected_max = 64U << 10U;
 
-    std::span<const std::uint64_t> file_bytes{};  // The oldest first.
-    std::uint64_t live_bytes{};                   // Of the rows that are there.
-    std::uint64_t room_bytes{};                   // For all files, a merged one included.
+    std::span<const std::uint64_t> file_bytes{};  // The oldest file comes first.
+    std::uint64_t live_bytes{};  // This excludes overwritten and deleted rows.
+    std::uint64_t room_bytes{};  // All files must fit into this, including the output of a merge.
     bool has_snapshots{};
 
-    // What the files may hold beside the rows that are there.
+    // Returns how many obsolete bytes the files may hold before a full merge is due.
     std::uint64_t stale_bytes_max() const;
     std::uint64_t stale_bytes() const;
     bool merges_all() const { return stale_bytes() > stale_bytes_max(); }
-    // A commit of about so many bytes would bring on a merge of all. One of all `rows` does the
-    // work of both, and reads nothing.
+    // Returns whether a commit of this size would trigger a full merge. Writing all `rows` then
+    // does the work of both, and reads nothing.
     bool prefers_all_rows(std::uint64_t rows, std::uint64_t commit_bytes) const;
-    // The most that a merge may take of the files now. A snapshot keeps the files that it reads,
-    // and is cut when they fill half of what the state leaves. So large merges wait for it, for a
-    // while.
+    // Returns the maximum input size of a merge that starts now. A snapshot keeps its files, and is
+    // aborted when they fill half of the space that the state leaves. Large merges therefore wait
+    // for it, up to a limit.
     std::uint64_t bytes_beside_snapshots() const;
-    // So many of the newest files, so that they stay few. 0: none.
+    // Returns how many of the newest files to merge so that the file count stays low, or 0.
     std::size_t newest_merged(std::uint64_t free_bytes) const;
-    // The same where a merge of all is due and does not fit: rows that change often stand in the
-    // newest files, so these are mostly stale.
+    // Returns how many of the newest files to merge when a full merge is due but does not fit. They
+    // hold the rows that change often, so they are mostly obsolete.
     std::size_t newest_fitting(std::uint64_t free_bytes) const;
-    // What a merge of all files writes, at most.
+    // Returns an upper bound for the output of a full merge.
     std::uint64_t bytes_to_merge_all() const { return live_bytes + live_bytes / 32; }
-    bool is_worth_a_merge() const;  // Where a write needs the room.
-    // Behind such a commit a merge of all would no longer fit beside them.
+    bool is_worth_a_merge() const;  // Returns whether a merge would help a write that needs space.
+    // Returns whether a full merge would no longer fit after a commit of this size.
     bool must_merge_before(std::uint64_t commit_bytes, std::uint64_t free_bytes) const;
-    // Behind such a file not even the steps of a merge in place would fit.
+    // Returns whether even an in-place step would no longer fit after a file of this size.
     bool must_merge_in_place_before(std::uint64_t bytes, std::uint64_t free_bytes) const;
-    // How much of its files a merge must have read, once such commits have followed its beginning.
+    // Returns how much input a merge must have read, given the commits since it started.
     std::uint64_t bytes_due(std::uint64_t merged_bytes, std::uint64_t commits,
                             std::uint64_t committed_bytes) const;
 };

@@ -34,13 +34,14 @@ void MergedRows::skip_what_is_gone() {
     while (gone_ == Gone::skipped && !has_ended() && row().is_gone) pass_a_name();
 }
 
-// The shown row goes last, for its block holds the name.
+// The current row advances last, because the name being compared points into its block.
 void MergedRows::pass_a_name() {
     while (order_.size() > 1 && order_[1]->row().name == row().name) advance(1);
     advance(0);
 }
 
-// Files are few, and most rows are followed by one of the same file. So a heap would compare more.
+// There are few files, and consecutive rows usually come from the same one, so a heap would need
+// more comparisons.
 void MergedRows::advance(std::size_t place) {
     RowCursor* cursor = order_[place];
     bytes_passed_ += cursor->row().record.size();

@@ -10,16 +10,16 @@
 
 namespace gavel::persistence {
 
-// Files of commits that follow each other, the oldest first.
+// The files of consecutive commits, oldest first.
 using RowFiles = std::vector<std::shared_ptr<const RowFile>>;
 
-// Walks the rows of several files as one. Of the rows with one name it shows the newest.
+// Iterates over several files in name order, and yields the newest row for each name.
 class MergedRows {
 public:
-    // Only where older files remain does it matter that a row is gone.
+    // Deletions matter only if older files remain.
     enum class Gone : bool { skipped, shown };
 
-    // It stands at the first row whose name is above `after`.
+    // Starts at the first row whose name is above `after`.
     MergedRows(RowFiles files, Gone gone, std::string_view after = {});
     MergedRows(const MergedRows&) = delete;
     MergedRows& operator=(const MergedRows&) = delete;
@@ -43,8 +43,8 @@ private:
 
     RowFiles files_;
     Gone gone_;
-    std::vector<RowCursor> cursors_;  // One for each file.
-    std::vector<RowCursor*> order_;   // By name, then the newest first.
+    std::vector<RowCursor> cursors_;  // There is one cursor for each file.
+    std::vector<RowCursor*> order_;  // These are sorted by name, and then newest first.
     std::uint64_t bytes_passed_ = 0;
 };
 

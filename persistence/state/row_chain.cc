@@ -43,7 +43,7 @@ RowChain::RowChain(const std::filesystem::path& place, RowFolder& folder, const 
             leftovers_.push_back(name);
     }
     if (error) throw DiskError{"list its directory", error.value()};
-    // Once a file holds all its commits, the merge has ended or was overtaken.
+    // A progress file is obsolete once a finished file contains all of its commits.
     std::erase_if(notes, [&named](Commits note) {
         return std::ranges::any_of(
             named, [note](Commits file) { return file.first == 1 && file.last >= note.last; });
@@ -83,7 +83,8 @@ void RowChain::follow(std::vector<Commits> named, const Seal& seal) {
     }
 }
 
-// The sources have lost rows, so only all these files together are a state.
+// The sources have already lost rows, so the state is complete only with the part file and all
+// sources.
 void RowChain::follow_note(Commits commits, const Seal& seal) {
     const std::string part_name = commits.file_name().append(part_ending);
     std::erase(leftovers_, MergeNote::file_name(commits));
@@ -193,7 +194,7 @@ void RowChain::add(std::shared_ptr<const RowFile> file) {
     files_.insert(files_.erase(begin, end), std::move(file));
 }
 
-// Leftovers go first, or one of them could take the place of a file that goes.
+// Leftovers are removed first. Otherwise the next start could use one in place of a removed file.
 void RowChain::cut_back(std::size_t count, Cut cut) {
     if (cut == Cut::on_disk) {
         sweep();
@@ -214,14 +215,14 @@ bool RowChain::needs_sweeping() const {
            may_free_fronts();
 }
 
-// A snapshot may have an older view of the sources.
+// A snapshot may still have an older view of the sources.
 bool RowChain::may_free_fronts() const {
     return has_fronts_to_free_ &&
            std::ranges::all_of(std::span(files_).first(files_in_place_),
                                [](const auto& file) { return file->is_only_view(); });
 }
 
-// Gives the bytes.
+// Returns the number of bytes freed.
 std::uint64_t RowChain::free_fronts() {
     std::unique_lock lock(mutex_);
     if (!may_free_fronts()) return 0;
@@ -232,7 +233,7 @@ std::uint64_t RowChain::free_fronts() {
     keeps_a_front_ = false;
     for (const auto& file : files) {
         const std::uint64_t before = file->bytes_beside_view();
-        // A hard link keeps a file whole.
+        // A file with a hard link must stay intact.
         if (file->names() != 1 ||
             (file->rest_at() != 0 && !folder_.free_front(file->name(), file->rest_at())))
             keeps_a_front_ = true;
@@ -258,7 +259,8 @@ void RowChain::sweep() {
     if (!needs_sweeping()) return;
     if (has_unsynced_names_) folder_.sync();
     has_unsynced_names_ = false;
-    // After each file, for what is free belongs to nobody if the process ends.
+    // The reserve is refilled after each file, because any program could take the free space after
+    // a crash.
     const std::uint64_t front_bytes = free_fronts();
     std::uint64_t not_taken = front_bytes == 0 ? 0 : folder_.refill_reserve(front_bytes);
     for (const std::string& name : std::exchange(leftovers_, {}))
@@ -300,7 +302,8 @@ std::uint64_t RowChain::bytes_held() const {
     return bytes;
 }
 
-// A file that a merge removes has left the chain before. A part is renamed within the chain.
+// A merge takes a file out of the chain before it deletes it, so the chain is checked again. A part
+// file is renamed while it is in the chain, so its name may be missing.
 bool RowChain::has_lost_a_file() const {
     return std::ranges::any_of(files(), [this](const auto& file) {
         const bool is_moved = !file->name().ends_with(part_ending) && folder_.lacks(file->name());

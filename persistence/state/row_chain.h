@@ -8,56 +8,61 @@
 #include <string>
 #include <vector>
 
-#include "persistence/state/merge_note.h"
+#include "persistence/state/merge_progress.h"
 #include "persistence/state/merged_rows.h"
 
 namespace gavel::persistence {
 
-// Which files of the folder make up the state: one that begins with the first commit, and those
-// that follow it. One thread changes it; others may call the const members.
+// Tracks which files make up the state: the one that starts at commit 1, and those that follow it.
+// Owned by RowFileBackend. Only the writer thread changes it; any thread may call the const
+// members.
 class RowChain {
 public:
-    // It changes nothing in the folder.
+    // Scans the folder without changing it.
     RowChain(const std::filesystem::path& place, RowFolder& folder, const Seal& seal);
 
     RowFiles files() const;
-    bool is_empty() const;  // Not even a damaged file is there.
-    // So many of the oldest are the part of a merge in place and its sources. 0: there is none.
+    bool is_empty() const;  // A chain with a corrupt file is not empty.
+    // Returns how many of the oldest files belong to an in-place merge: its part file and its
+    // sources. This is 0 if there is no such merge.
     std::size_t files_in_place() const;
-    // What is wrong with the file that would follow files().
+    // Describes the corrupt or missing file that should follow files().
     const std::optional<std::string>& damage() const { return damage_; }
-    // The furthest slot that a file at or behind that damage tells of.
+    // Returns the highest applied slot in any readable file from that corruption onwards.
     statemachine::Revision applied_beyond_damage(const Seal& seal) const;
-    // One of files() whose rows somebody could not read.
+    // Returns a file of the chain in which a read has found corruption.
     std::optional<DamagedFile> unreadable_file() const;
-    std::size_t files_through_unreadable() const;  // The oldest, up to the newest of those.
+    // Counts the files from the oldest up to the newest unreadable one.
+    std::size_t files_through_unreadable() const;
 
-    // It takes the place of the files whose commits it holds.
+    // The file replaces all files whose commits it contains.
     void add(std::shared_ptr<const RowFile> file);
-    // A merge in place has written that note.
+    // Applies the progress that an in-place merge has just written.
     void advance(const MergeNote& note);
     enum class Cut : std::uint8_t { on_disk, in_memory };
-    // Removes all files but the oldest `count`.
+    // Removes all files except the oldest `count`.
     void cut_back(std::size_t count, Cut cut);
 
-    // Files and blocks that are of no use any more. Freeing many takes long, so only sweep() does
-    // it.
+    // Freeing obsolete files and blocks can take long, so only sweep() does it.
     bool needs_sweeping() const;
     void sweep();
-    // False: a step of a merge in place would only take room, as beside a hard link. It tries again
-    // to free what the last one has passed.
+    // Retries freeing the blocks that the last in-place step has passed. Returns false if another
+    // step could not free space, for example because a file has a hard link.
     bool frees_its_fronts();
 
-    std::uint64_t bytes() const;       // With the files that wait for sweep().
-    std::uint64_t bytes_held() const;  // Of those that snapshots keep open.
+    std::uint64_t bytes() const;  // This includes the files that wait for sweep().
+    // Returns the size of the replaced files that snapshots keep open.
+    std::uint64_t bytes_held() const;
     bool has_lost_a_file() const;
 
 private:
-    // It keeps its name while it is read. If the process ends meanwhile, the next start finds it,
-    // and gives its blocks to the reserve.
+    // A replaced file keeps its name while it is being read. After a crash, the next start then
+    // finds it and returns its blocks to the reserve.
     struct Replaced {
         std::shared_ptr<const RowFile> file;
-        bool may_go{};  // False: what replaces it has no name, so a later start needs this one.
+        // This is false if its replacement was deleted externally, because the next start then
+        // needs this file.
+        bool may_go{};
 
         bool is_unread() const { return file.use_count() == 1 && file->is_only_view(); }
     };
@@ -71,17 +76,18 @@ private:
     RowFolder& folder_;
     std::optional<std::string> damage_;
     std::vector<Commits> beyond_damage_;
-    std::vector<std::string> leftovers_;  // Of a run that ended in a merge or a commit.
+    // A crash during a merge or a commit leaves these files behind.
+    std::vector<std::string> leftovers_;
     std::uint64_t leftover_bytes_ = 0;
-    bool has_unsynced_names_ = false;  // What they replace must stay until the folder's sync.
+    bool has_unsynced_names_ = false;  // Replaced files must stay until the folder has been synced.
     bool keeps_a_front_ = false;
-    mutable std::mutex mutex_;  // Guards what follows.
+    mutable std::mutex mutex_;  // This guards the members below.
     RowFiles files_;
     std::vector<Replaced> replaced_;
     std::uint64_t bytes_ = 0;
     std::size_t files_in_place_ = 0;
     bool has_fronts_to_free_ = false;
-    std::uint64_t bytes_beside_views_ = 0;  // Of the files in place.
+    std::uint64_t bytes_beside_views_ = 0;  // This covers the files of an in-place merge.
 };
 
 }  // namespace gavel::persistence

@@ -21,14 +21,16 @@
 namespace gavel::persistence {
 namespace {
 
-constexpr std::size_t row_block_bytes = 64U << 10U;  // A block ends with the row that fills it.
+// A block ends with the row that brings it to this size.
+constexpr std::size_t row_block_bytes = 64U << 10U;
 constexpr std::size_t name_size_bytes = 2;
 constexpr std::size_t value_size_bytes = 4;
 constexpr std::size_t row_head_bytes = name_size_bytes + value_size_bytes;
 constexpr std::uint32_t size_of_gone = 0xFFFF'FFFF;
 constexpr std::size_t row_file_foot_bytes = number_bytes + Seal::bytes;
 
-// False: the bytes end within the row. A start reads millions, so it fills the row where that lies.
+// Returns false if the bytes end inside the row. A start parses millions of rows, so this fills
+// `row` in place.
 [[gnu::always_inline]] inline bool take_stored_row(std::string_view bytes, StoredRow& row) {
     if (bytes.size() < row_head_bytes) return false;
     const auto* head = reinterpret_cast<const unsigned char*>(bytes.data());  // NOLINT
@@ -49,7 +51,7 @@ void fill_from(const Descriptor& file, const std::string& name, std::uint64_t at
     for (std::size_t has = 0; has < room.size();) {
         const ssize_t more =
             ::pread(file.get(), room.data() + has, room.size() - has, static_cast<off_t>(at + has));
-        // A bad sector shows itself so, and a block whose sum the file system knows to be wrong.
+        // EIO means a bad sector, or a block that failed the file system's own checksum.
         if (more == 0 || (more < 0 && errno == EIO)) throw DamagedFile{name};
         if (more < 0 && errno != EINTR) throw DiskError{"read a row file", errno};
         if (more > 0) has += static_cast<std::size_t>(more);
@@ -158,7 +160,7 @@ std::string RowFile::packed_index() const {
     return index;
 }
 
-// `end`: where the blocks must end.
+// The blocks must end exactly at offset `end`.
 bool RowFile::take_index(std::string_view index, std::uint64_t end) {
     Unpacker fields(index);
     ending_.replaced = fields.number();
@@ -233,7 +235,8 @@ RowDraft::RowDraft(RowFolder& folder, const Seal& seal, const RowFile& part, Des
       made_(std::make_shared<RowFile>(part)),
       kept_bytes_(part.bytes()),
       written_bytes_(kept_bytes_) {
-    // A run may have ended within a step, and the foot must be the file's end.
+    // A crash during a step may have left extra bytes, and the footer must be at the end of the
+    // file.
     if (size_of(of_part_) > kept_bytes_ && !cut_back())
         throw DiskError{"truncate a row file", errno};
 }
@@ -243,7 +246,8 @@ RowDraft::~RowDraft() {
         cut_back();
     } else if (made_ != nullptr) {
         folder_.remove(made_->name_);
-        // A power failure may bring the name back, and a start reads all but drafts.
+        // A power failure can undo the removal. Only a temporary file may then be truncated,
+        // because a start reads all others.
         if (made_->name_.ends_with(draft_ending)) made_->free_blocks();
     }
     made_.reset();
@@ -326,7 +330,7 @@ std::shared_ptr<const RowFile> RowDraft::finish(FileEnding ending) {
     sync();
     const bool is_named = folder_.rename(made_->name_, name);
     made_->name_ = name;
-    // Nothing can take the rename of a part back, so nothing behind it may fail.
+    // The rename of a part file cannot be undone, so nothing after it may fail.
     if (is_named && !is_of_a_part()) folder_.sync();
     return std::move(made_);
 }

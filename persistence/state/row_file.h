@@ -13,11 +13,12 @@
 #include "persistence/state/row_folder.h"
 #include "statemachine/state.h"
 
-// A file of rows in the order of their keys (docs/storage.md, "Row files"). Only a merge in
-// place changes one that others read: it adds to its part, and frees the front of its sources.
+// A row file holds rows in key order (docs/storage.md, "Row files"). It is immutable once others
+// can read it, except during an in-place merge, which appends to its part file and punches holes
+// into its sources.
 namespace gavel::persistence {
 
-// The commits whose rows a file holds. One that begins with the first holds a whole state.
+// The range of commits whose rows a file holds. A file that starts at commit 1 holds a whole state.
 struct Commits {
     std::uint64_t first{};
     std::uint64_t last{};
@@ -30,20 +31,20 @@ struct Commits {
 inline constexpr std::string_view draft_ending = ".new";
 inline constexpr std::string_view part_ending = ".part";
 
-// Thrown where a sum fails. The store catches it at its doors, as it does a DiskError.
+// This is thrown when a checksum does not match. Like a DiskError, it never leaves the store.
 struct DamagedFile {
     std::string name{};
     std::string explained() const;
 };
 
-// A file that ends before is damaged.
+// Throws CorruptFile if the file is too short.
 std::string read_exactly(const Descriptor& file, const std::string& name, std::uint64_t at,
                          std::size_t bytes);
 
-// A row where it lies in a block.
+// A view of a row inside a block.
 struct StoredRow {
-    std::string_view record{};  // All of it.
-    std::string_view name{};    // The number of its table in one byte, and its key.
+    std::string_view record{};  // The whole row, including its header.
+    std::string_view name{};  // The table number in one byte, followed by the key.
     std::string_view value{};
     bool is_gone{};
 
@@ -52,13 +53,13 @@ struct StoredRow {
     std::string_view key() const { return name.substr(1); }
 };
 
-// What belongs to no row.
+// The data that a file stores besides its rows.
 struct FileEnding {
     statemachine::Globals globals{};
-    statemachine::Revision replaced{};  // StateStore::replaced()
+    statemachine::Revision replaced{};  // See StateStore::replaced().
 };
 
-// A view of a file, which never changes. Any number of threads may read one.
+// An immutable view of a row file. Any number of threads may read it.
 class RowFile {
 public:
     struct Block {
@@ -68,16 +69,17 @@ public:
         std::string first_name{};
     };
 
-    // Verifies the file's end, but not its blocks.
+    // Verifies the footer and the index, but not the blocks.
     static std::shared_ptr<const RowFile> open(const RowFolder& folder, const Seal& seal,
                                                Commits commits);
 
-    // The file that a merge in place writes. Its index stands in the merge's note until its end.
+    // A part file is the output of an in-place merge. Until the merge ends, its index is stored in
+    // the MergeProgress.
     static std::shared_ptr<const RowFile> create_part(RowFolder& folder, Commits commits,
                                                       FileEnding ending);
     static std::shared_ptr<const RowFile> open_part(const RowFolder& folder, Commits commits,
                                                     std::uint64_t bytes, std::string_view index);
-    // Only the rows above that name, which lie in the blocks from that offset on.
+    // Returns a view of the rows above that name. They are in the blocks from offset `at` onwards.
     std::shared_ptr<const RowFile> rest(std::string above, std::uint64_t at) const;
 
     const std::string& name() const { return name_; }
@@ -86,20 +88,23 @@ public:
     const std::string& above() const { return above_; }
     std::uint64_t rest_at() const { return rest_at_; }
     std::uint64_t bytes() const { return end_ - rest_at_; }
-    std::uint64_t bytes_beside_view() const;  // That the file takes.
+    // Returns the disk space that the file uses in addition to this view.
+    std::uint64_t bytes_beside_view() const;
     std::string packed_index() const;
 
     std::uint64_t names() const;
     bool is_removed() const { return has_no_name(file_->get()); }
     bool is_view_of(const RowFile& other) const { return file_ == other.file_; }
     bool is_only_view() const { return file_.use_count() == 1; }
-    // For its last reader, just before the file is closed. One that still has a name stays whole.
+    // The last reader calls this just before it closes the file. A file that still has a link stays
+    // intact.
     void free_blocks() const;
 
     const std::vector<Block>& blocks() const { return blocks_; }
-    // Verified. The bytes lie in `room`, which only grows.
+    // Reads and verifies a block. The result points into `buffer`, which never shrinks.
     std::string_view read(const Block& block, std::vector<char>& room) const;
-    bool has_shown_damage() const { return *has_shown_damage_; }  // To read(), in any view.
+    // Returns whether read() has found corruption through any view of this file.
+    bool has_shown_damage() const { return *has_shown_damage_; }
 
 private:
     friend class RowDraft;
@@ -116,15 +121,15 @@ private:
     std::vector<Block> blocks_;
 };
 
-// Walks the rows of a file, which must outlast it.
+// Iterates over the rows of a file. The file must outlive the cursor.
 class RowCursor {
 public:
-    // It stands at the first row whose name is above `after`.
+    // Starts at the first row whose name is above `after`.
     RowCursor(const RowFile& file, std::string_view after);
 
     bool has_ended() const { return has_ended_; }
     const StoredRow& row() const { return row_; }
-    std::uint64_t rest_at() const;  // No block before this offset is needed any more.
+    std::uint64_t rest_at() const;  // Returns the offset of the first block that is still needed.
     void next();
 
 private:
@@ -136,23 +141,27 @@ private:
     StoredRow row_{};
 };
 
-// A file that is being written. It is removed unless it is finished.
+// Writes a row file under a temporary name, and removes it again unless finish() succeeds. Used
+// only on the state's writer thread.
 class RowDraft {
 public:
     RowDraft(RowFolder& folder, const Seal& seal, Commits commits);
-    // Goes on behind the rows of a part. That is cut back to them instead of being removed.
+    // Appends to a part file. An unfinished writer truncates that file to its earlier size instead
+    // of removing it.
     RowDraft(RowFolder& folder, const Seal& seal, const RowFile& part, Descriptor writable);
     RowDraft(const RowDraft&) = delete;
     RowDraft& operator=(const RowDraft&) = delete;
     ~RowDraft();
 
-    // By rising names. No value: the row is gone. The result is valid until the next call.
+    // Rows must be added in name order. A missing value marks a deletion. The result is valid until
+    // the next call.
     StoredRow add(const statemachine::RowKey& key, std::optional<std::string_view> value);
     void add(const StoredRow& row);
-    // The file and its name are durable when it returns, unless somebody has removed it. The name
-    // of what was a part still needs a sync of the folder.
+    // The file and its name are durable when this returns, unless the file was deleted externally.
+    // For a part file, the caller must still sync the folder.
     std::shared_ptr<const RowFile> finish(FileEnding ending);
-    // Instead of finish(): the longer part, with durable rows. They stay only after keep_part().
+    // Syncs the appended rows without finishing the file, and returns the longer part. The rows are
+    // kept only if keep_part() follows.
     std::shared_ptr<const RowFile> sync_part();
     void keep_part() { made_.reset(); }
 
@@ -170,11 +179,11 @@ private:
     const Seal& seal_;
     Descriptor of_part_;
     std::shared_ptr<RowFile> made_ = std::make_shared<RowFile>();
-    std::uint64_t kept_bytes_ = 0;     // Of a part.
-    std::uint64_t written_bytes_ = 0;  // With those.
+    std::uint64_t kept_bytes_ = 0;  // The size that the part file had at first.
+    std::uint64_t written_bytes_ = 0;  // This includes kept_bytes_.
     bool has_an_open_block_ = false;
     std::string unwritten_;
-    std::size_t block_at_ = 0;  // Of the open block, in unwritten_.
+    std::size_t block_at_ = 0;  // The offset of the open block in unwritten_.
 };
 
 }  // namespace gavel::persistence

@@ -8,21 +8,22 @@
 #include <utility>
 #include <vector>
 
-#include "persistence/state/shared_work.h"
+#include "persistence/state/parallel_jobs.h"
 #include "proto/codec.h"
 
 namespace gavel::persistence {
 namespace {
 
 constexpr std::uint64_t stretch_bytes_min = 2U << 20U;
-// A stretch reads up to two blocks of each file in vain. That stays a quarter of its bytes at most.
+// A range reads up to two extra blocks of each file. This keeps that overhead below a quarter of
+// its size.
 constexpr std::uint64_t stretch_per_bytes_in_vain = 4;
-// More would wait for the one thread that fills the tables.
+// More threads would only wait for the single thread that fills the tables.
 constexpr unsigned loading_threads_max = 4;
 
 struct Stretch {
     std::string_view after{};
-    std::optional<std::string_view> through{};  // None: to the end.
+    std::optional<std::string_view> through{};  // The last range has no upper bound.
 };
 
 struct LoadedStretch {
@@ -30,7 +31,7 @@ struct LoadedStretch {
     RowCensus census;
 };
 
-// Of about as many bytes each. The names lie in the files' indexes.
+// Splits the rows into ranges of similar size. The bounds point into the files' indexes.
 std::vector<Stretch> stretches_of(const RowFiles& files) {
     std::vector<const RowFile::Block*> blocks;
     std::uint64_t bytes_in_vain = 0;
@@ -59,7 +60,7 @@ std::vector<Stretch> stretches_of(const RowFiles& files) {
 }
 
 void load_stretch(const RowFiles& files, const Stretch& stretch, LoadedStretch& loaded) {
-    // To skip what is gone could run far beyond the stretch.
+    // Skipping deletions inside the iterator could run far beyond the range.
     for (MergedRows rows(files, MergedRows::Gone::shown, stretch.after); !rows.has_ended();
          rows.next()) {
         const StoredRow& row = rows.row();
@@ -88,7 +89,7 @@ void load_rows(const RowFiles& files, RowCensus& census, const TakeReady& take) 
                 .threads = std::min(std::thread::hardware_concurrency(), loading_threads_max),
                 .prepare =
                     [&](std::size_t job) {
-                        // Neighbours in the vector would share lines of the cache.
+                        // Adjacent elements of the vector would share cache lines.
                         LoadedStretch one{{}, blank};
                         load_stretch(files, stretches[job], one);
                         loaded[job] = std::move(one);

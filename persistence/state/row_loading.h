@@ -1,15 +1,15 @@
 #pragma once
 
 #include "persistence/state/merged_rows.h"
-#include "persistence/state/row_census.h"
+#include "persistence/state/size_estimator.h"
 #include "persistence/state/state_reader.h"
 
 namespace gavel::persistence {
 
-// As StateStore::load_ready(). It throws a DiskError or a DamagedFile.
+// Implements StateStore::load_ready() for row files. Throws DiskError or CorruptFile.
 //
-// Each core takes a stretch of names at a time, and does all the work for its rows. One thread that
-// reads for another would move every byte between their caches.
+// Each thread takes one range of names at a time and does all the work for its rows. A separate
+// reader thread would move every byte between processor caches.
 void load_rows(const RowFiles& files, RowCensus& census, const TakeReady& take);
 
 }  // namespace gavel::persistence

@@ -8,7 +8,7 @@
 
 namespace gavel::persistence {
 
-// Null: the row is of no key, and of no old value.
+// Returns null unless the row holds a key or a past version of one.
 inline const statemachine::KeyValue* key_value_in(const statemachine::Row& row) {
     using statemachine::Ptr;
     const auto* key = std::get_if<Ptr<statemachine::KeyValue>>(&row.value);
@@ -17,8 +17,8 @@ inline const statemachine::KeyValue* key_value_in(const statemachine::Row& row) 
     return key != nullptr ? key->get() : nullptr;
 }
 
-// For whoever encodes the first of these rows, and then each of the others. Rows in the order of
-// their keys lie all over the memory, and each pointer is followed one row before the next.
+// Call this before encoding the first of `rows`. Rows in key order are scattered in memory, so each
+// level of pointers is prefetched one row before the next level.
 [[gnu::always_inline]] inline void prefetch_rows(std::span<const statemachine::Row> rows) {
     if (rows.size() < 4) return;
     prefetch(rows[3].key.key.data(), 1);

@@ -6,7 +6,7 @@
 
 #include "persistence/failure.h"
 #include "persistence/state/merge_in_place.h"
-#include "persistence/state/state_files.h"
+#include "persistence/state/row_file_backend.h"
 
 namespace gavel::persistence {
 

@@ -15,13 +15,13 @@ namespace gavel::persistence {
 using TakeRow = std::function<void(statemachine::Row)>;
 using TakeReady = std::function<void(statemachine::ReadyRows)>;
 
-// The state as of one slot, to be handed on in pieces. The disk keeps what it sees for as long as
-// the object lives. Made and used by any thread, by one at a time; ends before its store.
+// Reads the state at one slot in pieces. Its data stays on disk for as long as the reader exists.
+// Any thread may create and use a reader, but only one at a time. It must not outlive its store.
 class StateReader {
 public:
     struct Piece {
         std::vector<proto::EncodedRow> rows{};
-        bool last{};  // No row follows.
+        bool last{};  // No further rows follow.
     };
     StateReader() = default;
     StateReader(const StateReader&) = delete;
@@ -29,8 +29,8 @@ public:
     virtual ~StateReader() = default;
 
     virtual const statemachine::Globals& globals() const = 0;
-    // The rows after that key (all zero: the first ones) in order, up to the one with which they
-    // hold `bytes`. All is verified; an error names what is corrupt.
+    // Returns the rows above `after` in key order, until they total at least `bytes`. A default key
+    // starts at the first row. All rows are verified, and an error names what is corrupt.
     virtual Result<Piece, StorageError> read(const statemachine::RowKey& after,
                                              std::size_t bytes) = 0;
 };

@@ -11,8 +11,8 @@
 #include "persistence/failure.h"
 #include "persistence/folder.h"
 #include "persistence/lmdb/owner.h"
-#include "persistence/state/state_files.h"
-#include "persistence/state/state_tables.h"
+#include "persistence/state/row_file_backend.h"
+#include "persistence/legacy/state_tables.h"
 
 namespace gavel::persistence {
 namespace {

@@ -5,9 +5,10 @@
 
 namespace gavel::persistence {
 
-using Between = std::function<void()>;  // Called after some rows, again and again.
+// A long write calls this regularly, so that the caller can throttle it.
+using Between = std::function<void()>;
 
-// Calls `between` after like amounts of work, be the rows small or large.
+// Calls `yield` after roughly equal amounts of work, whether the rows are small or large.
 class WorkMeter {
 public:
     explicit WorkMeter(const Between& between) : between_(between) {}

@@ -1,4 +1,4 @@
-// A sum says only that something is wrong with an entry. That may be its key.
+// A checksum shows only that an entry is corrupt. The corrupt part may be its key.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -45,7 +45,8 @@ protected:
         std::vector<Record> records;
         for (const std::uint64_t offset : offsets) {
             const std::string value = "value " + std::to_string(offset) + '.';
-            const std::string filling(offset == 7 ? 6'000 : 0, 'v');  // One stands in pieces.
+            // One entry is large enough to be split into pieces.
+            const std::string filling(offset == 7 ? 6'000 : 0, 'v');
             records.emplace_back(AcceptRecord{{base + offset}, {accepted_at, {value + filling}}});
         }
         log.commit(records);
@@ -57,14 +58,14 @@ protected:
         write_key(at, (base + offset) ^ bits);
     }
 
-    // In place, as a disk would.
+    // Overwrites the key in place, as a disk fault would.
     void write_key(std::size_t at, std::uint64_t slot) const {
         std::fstream file(log_file, std::ios::in | std::ios::out | std::ios::binary);
         file.seekp(static_cast<std::streamoff>(at)) << packed(slot);
     }
 
-    // Fills more pages with entries, and raises a key in the page above them. Gives a slot that it
-    // hides.
+    // Adds entries until the table has a branch page, and raises a key in that page. Returns a slot
+    // that is now hidden.
     Slot grow_and_damage_a_branch(LogStore& log) const {
         std::vector<Record> records;
         for (std::uint64_t slot = base + 12; slot <= base + 40; ++slot) {
@@ -73,7 +74,7 @@ protected:
         log.commit(records);
         log.settle({base + 40});
         constexpr std::size_t page = 4'096;
-        constexpr std::size_t flags = 10;  // In the page's head.
+        constexpr std::size_t flags = 10;  // This is an offset in the page header.
         const std::string bytes = file_bytes(log_file);
         for (std::size_t at = 2 * page; at < bytes.size(); at += page) {
             const bool is_branch = bytes[at + flags] == 1;
@@ -113,10 +114,10 @@ TEST_F(LogWithGaps, IsRefusedWhenItsLastKeyLeadsFarAhead) {
     EXPECT_THAT(refusal(), HasSubstr("index key of a log entry"));
 }
 
-// The next pieces would get the numbers of those that are there.
+// New pieces would otherwise reuse the numbers of existing ones.
 TEST_F(LogWithGaps, IsRefusedWhenTheKeyOfItsLastPieceIsTooLow) {
     const std::string node =
-        std::string("\x08\0", 2) + packed(2);  // The key's length, and the key.
+        std::string("\x08\0", 2) + packed(2);  // A node has the key's length, followed by the key.
     const auto at = file_bytes(log_file).find(node + "vvv");
     ASSERT_NE(at, std::string::npos);
     write_key(at + 2, 0);

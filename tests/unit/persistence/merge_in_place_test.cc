@@ -1,5 +1,5 @@
-// No volume is short here, so the tests take the steps.
-// tests/system/storage/test_merge_in_place.py has the rest.
+// The disk is never full here, so these tests trigger the steps themselves.
+// tests/system/storage/test_merge_in_place.py covers full volumes.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@
 
 #include "base/prng.h"
 #include "persistence/state/merge_in_place.h"
-#include "persistence/state/state_files.h"
+#include "persistence/state/row_file_backend.h"
 #include "tests/unit/persistence/state_in_files.h"
 
 namespace gavel::persistence {
@@ -22,7 +22,7 @@ class MergeInPlace : public StateInFiles {
 protected:
     static constexpr std::uint64_t step_bytes = 500'000;
 
-    // The store stays closed meanwhile.
+    // The store must stay closed while this exists.
     struct Opened {
         Opened(const std::filesystem::path& place, const Identity& owner)
             : folder(place),
@@ -45,7 +45,7 @@ protected:
         close();
         return std::make_unique<Opened>(path_of(""), owner);
     }
-    // 4 MB of rows and 2 MB of stale ones, in two files.
+    // Commits 4 MB of live rows and 2 MB of obsolete ones, in two files.
     void commit_two() {
         commit(many(40, 100'000));
         commit(many(20, 100'000));

@@ -6,7 +6,7 @@
 
 namespace gavel::persistence {
 
-// A durable note, in a LogStore that may have been opened just for it.
+// Records a peer durably. The LogStore may be a temporary.
 template <class Log>
 void remember(Log&& log, std::uint16_t member, const proto::Acquaintance& acquaintance) {
     EXPECT_TRUE(log.try_to_remember(member, acquaintance));

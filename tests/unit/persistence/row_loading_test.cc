@@ -1,4 +1,4 @@
-// A start reads the files of rows in stretches of names.
+// A start loads the row files in ranges of names.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -18,7 +18,7 @@ using statemachine::ReadyRows;
 
 class RowLoading : public StateInFiles {
 protected:
-    // Gives the number of portions.
+    // Returns the number of batches.
     std::size_t expect_each_row_once_and_in_order() {
         std::size_t portions = 0;
         auto next = model.begin();

@@ -15,11 +15,11 @@
 
 namespace gavel::persistence {
 
-// A store at the level of files, beside a model of its rows.
+// A store that uses row files, together with a model of its rows.
 class StateInFiles : public testing::Test {
 protected:
     using Model = std::map<statemachine::RowKey, std::string>;
-    // By key, the size of its new value. None: it goes.
+    // Maps each key to the size of its new value, or to nothing for a deletion.
     using Changes = std::map<std::string, std::optional<std::size_t>>;
 
     void SetUp() override { owner.format_level = statemachine::files_level; }

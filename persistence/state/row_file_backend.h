@@ -13,7 +13,7 @@
 
 #include "persistence/identity.h"
 #include "persistence/state/merge_plan.h"
-#include "persistence/state/row_census.h"
+#include "persistence/state/size_estimator.h"
 #include "persistence/state/row_chain.h"
 #include "persistence/state/state_reader.h"
 #include "persistence/state/work_meter.h"

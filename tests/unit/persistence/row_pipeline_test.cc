@@ -1,4 +1,4 @@
-#include "persistence/state/row_relay.h"
+#include "persistence/legacy/row_pipeline.h"
 
 #include <gtest/gtest.h>
 

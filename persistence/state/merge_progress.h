@@ -11,21 +11,22 @@ namespace gavel::persistence {
 
 inline constexpr std::string_view note_ending = ".note";
 
-// How far a merge in place has come (docs/storage.md, "In-place compaction").
+// The durable progress of an in-place merge (docs/storage.md, "In-place compaction").
 struct MergeNote {
     struct Source {
         Commits commits{};
-        std::uint64_t rest_at{};  // Its blocks before this offset may be freed.
+        std::uint64_t rest_at{};  // The blocks before this offset may be freed.
     };
 
     std::shared_ptr<const RowFile> part;
-    std::string last_name{};  // Up to this one the part counts, and behind it the sources.
+    // The part file has the rows up to this name, and the sources have the rest.
+    std::string last_name{};
     std::vector<Source> sources{};
 
     static std::string file_name(Commits commits);
     static MergeNote read(const RowFolder& folder, const Seal& seal, Commits commits);
-    // It has taken the place of the last one when it returns, but durably only after a sync of the
-    // folder. False: somebody has removed the folder.
+    // Atomically replaces the previous progress file. The change is durable only after the folder
+    // is synced. Returns false if the folder was deleted externally.
     bool write(RowFolder& folder, const Seal& seal) const;
 };
 

@@ -1,4 +1,4 @@
-#include "persistence/state/row_relay.h"
+#include "persistence/legacy/row_pipeline.h"
 
 #include <cstddef>
 #include <future>
@@ -9,7 +9,8 @@
 namespace gavel::persistence {
 namespace {
 
-// Few wake-ups, and the rows are still in the processor's cache when they are taken.
+// This size needs few wake-ups, and the rows are still in the processor's cache when they are
+// taken.
 constexpr std::size_t relayed_at_once = 2'048;
 
 }  // namespace

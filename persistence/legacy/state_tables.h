@@ -9,7 +9,7 @@
 
 #include "base/result.h"
 #include "persistence/identity.h"
-#include "persistence/room_wait.h"
+#include "persistence/disk_full_retry.h"
 #include "persistence/state/state_reader.h"
 
 namespace gavel::persistence {

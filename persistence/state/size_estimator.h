@@ -9,20 +9,21 @@
 
 namespace gavel::persistence {
 
-// The bytes of the rows that are there, without those that later ones have replaced.
+// Estimates the size of the live rows, which excludes overwritten and deleted ones. Owned by
+// RowFileBackend and used on its writer thread.
 //
-// A commit does not know how large the row was that it replaces, and to remember all sizes would
-// cost 30 MB for a million keys. So only large rows are all remembered. A small one is drawn by its
-// name, with a chance in proportion to its size, and then stands for `unit_bytes`. The standard
-// error is the root of `unit_bytes` times the sum: 1.4 % of 10 MB, and 0.45 % of 100 MB.
+// A commit does not know the size of the row that it replaces, and storing every size would cost 30
+// MB per million keys. Therefore only large rows are all tracked. A small row is sampled by its
+// name, with a probability proportional to its size, and then counts as `unit_bytes`. The standard
+// error is sqrt(`unit_bytes` * total): 1.4 % at 10 MB, and 0.45 % at 100 MB.
 class RowCensus {
 public:
     static constexpr std::uint64_t unit_bytes = 2'048;
 
-    // Clients choose the names, so they must not know the seed.
+    // Clients choose the names, so the seed must be unknown to them.
     explicit RowCensus(std::uint64_t seed) : seed_(seed) {}
 
-    // The row's latest value, or that it is gone. To note it again changes nothing.
+    // Records a row's latest value or its deletion. Recording it twice has no further effect.
     void note(const StoredRow& row) {
         const std::uint64_t hash = hash64(row.name, seed_);
         if (const auto old = counted_.find(hash); old != counted_.end()) {
@@ -32,10 +33,10 @@ public:
         }
         note_first(row, hash);
     }
-    // The same of a row that was not noted before, and quicker.
+    // This is faster than record(), but requires a row that has not been recorded before.
     void note_first(const StoredRow& row) { note_first(row, hash64(row.name, seed_)); }
     RowCensus blank() const { return RowCensus(seed_); }
-    // That one was made by blank(), and has noted other rows.
+    // `other` must come from blank() and must have recorded different rows.
     void add(const RowCensus& other) {
         for (const auto& [hash, bytes] : other.counted_) count(hash, bytes);
     }
@@ -45,7 +46,7 @@ public:
     std::uint64_t rows() const { return rows_; }
 
 private:
-    // What a row of that size stands for, once it is drawn.
+    // These return how many bytes and rows a sampled row of that size represents.
     static std::uint64_t bytes_for(std::uint64_t size) { return std::max(size, unit_bytes); }
     static std::uint64_t rows_for(std::uint64_t size) {
         return (bytes_for(size) + size / 2) / size;

@@ -13,8 +13,8 @@ struct Glance {
     bool has_met_others{};
 };
 
-// Whose a data directory is, though another process runs a member in it. Refuses a format level
-// that this program does not know.
+// Reads the owner of a data directory, even while a member runs in it. Rejects a format level that
+// this program does not support.
 Result<Glance, StorageError> glance_at(const std::filesystem::path& folder);
 
 }  // namespace gavel::persistence

@@ -1,4 +1,4 @@
-#include "persistence/state/shared_work.h"
+#include "persistence/state/parallel_jobs.h"
 
 #include <algorithm>
 #include <atomic>

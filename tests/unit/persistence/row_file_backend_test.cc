@@ -1,4 +1,4 @@
-// The state from format level 7 on, through the doors of its store.
+// These tests cover the state in row files (format level 7 and later) through StateStore.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -39,7 +39,7 @@ TEST_F(StateInFiles, IsItsModelThroughCommitsMergesSnapshotsAndStarts) {
     for (int round = 0; round < 400; ++round) {
         Changes changes;
         for (auto count = prng.below(prng.chance(10) ? 400 : 8); count > 0; --count) {
-            // Names of which one begins another, with bytes above 127.
+            // Some names are prefixes of others, and some have bytes above 127.
             const std::string key =
                 std::to_string(prng.below(300)) + (prng.chance(30) ? "\xC3\xA4" : "");
             const std::size_t size = prng.below(prng.chance(2) ? 300'000 : 2'000);
@@ -315,7 +315,7 @@ TEST_F(StateInFiles, AsksForAllRowsWhenAMergeMeetsDamage) {
     tidy();
 
     EXPECT_EQ(store().damage(), "1-1.rows");
-    commit({{"k0", 2}});  // One may be on its way.
+    commit({{"k0", 2}});  // A commit may already be queued.
     ASSERT_TRUE(store().wants_all_rows(1'000));
     EXPECT_FALSE(store().wants_all_rows(1ULL << 60U)) << "no volume has room for these rows";
     const auto rows = rows_for(many(20, 3));
@@ -448,7 +448,7 @@ TEST_F(StateOnItsWayToFiles, StaysInItsTablesAtAStop) {
     expect_the_model(store());
 }
 
-// A crash between the two steps leaves the same.
+// A crash between the copy and the removal of the tables leaves the same files.
 TEST_F(StateOnItsWayToFiles, LeavesItsTablesToASnapshotAndIgnoresThem) {
     auto snapshot = store().snapshot().value();
     const Model before = model;

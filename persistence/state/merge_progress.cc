@@ -1,4 +1,4 @@
-#include "persistence/state/merge_note.h"
+#include "persistence/state/merge_progress.h"
 
 #include <unistd.h>
 

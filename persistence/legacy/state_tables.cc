@@ -1,4 +1,4 @@
-#include "persistence/state/state_tables.h"
+#include "persistence/legacy/state_tables.h"
 
 #include <sys/stat.h>
 
@@ -17,7 +17,7 @@
 #include "persistence/lmdb/record.h"
 #include "persistence/lmdb/record_table.h"
 #include "persistence/state/row_prefetch.h"
-#include "persistence/state/row_relay.h"
+#include "persistence/legacy/row_pipeline.h"
 #include "persistence/lmdb/search_check.h"
 #include "proto/codec.h"
 

@@ -1,4 +1,4 @@
-#include "persistence/state/row_reading.h"
+#include "persistence/state/row_file_reader.h"
 
 #include <string>
 #include <utility>
@@ -30,7 +30,7 @@ public:
 
 private:
     Piece read_on(const statemachine::RowKey& after, std::size_t bytes) {
-        // A piece that fails leaves the walk anywhere.
+        // A failed read leaves the iterator at an unknown position, so it is kept only on success.
         auto rows = std::move(rows_);
         if (rows == nullptr || after != last_) {
             rows = std::make_unique<MergedRows>(files_, MergedRows::Gone::skipped,
@@ -50,7 +50,7 @@ private:
 
     RowFiles files_;
     std::shared_ptr<void> token_;
-    std::unique_ptr<MergedRows> rows_;  // It stands behind last_.
+    std::unique_ptr<MergedRows> rows_;  // This is positioned after last_.
     statemachine::RowKey last_{};
 };
 

@@ -1,4 +1,4 @@
-#include "persistence/glance.h"
+#include "persistence/directory_summary.h"
 
 #include <gmock/gmock.h>
 

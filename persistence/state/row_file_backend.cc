@@ -1,4 +1,4 @@
-#include "persistence/state/state_files.h"
+#include "persistence/state/row_file_backend.h"
 
 #include <algorithm>
 #include <limits>
@@ -10,7 +10,7 @@
 #include "persistence/failure.h"
 #include "persistence/state/row_loading.h"
 #include "persistence/state/row_prefetch.h"
-#include "persistence/state/row_reading.h"
+#include "persistence/state/row_file_reader.h"
 #include "proto/codec.h"
 
 namespace gavel::persistence {

@@ -1,4 +1,4 @@
-#include "persistence/room_wait.h"
+#include "persistence/disk_full_retry.h"
 
 #include <algorithm>
 #include <chrono>

@@ -11,18 +11,18 @@
 
 namespace gavel::persistence {
 
-// Hands the rows of LMDB from a thread that reads and verifies them to the one that builds the
-// state. Each has about half of the work of a start.
+// Passes LMDB rows from a thread that reads and verifies them to the thread that builds the state.
+// Each thread does about half of the work of a start.
 class RowRelay {
 public:
     using Item = std::variant<statemachine::KeyView, statemachine::Row>;
 
-    // Calls `read` on a thread of its own, and `take` on this one with what that adds, in order.
-    // What either of them throws is thrown here, once both have ended.
+    // Calls `read` on a new thread, and `take` on this thread for each added item, in order. An
+    // exception from either is rethrown here after both have finished.
     static void run(const std::function<void(RowRelay&)>& read,
                     const std::function<void(Item&)>& take);
 
-    // What a view points to must last until run() returns.
+    // The data behind a view must stay valid until run() returns.
     void add(Item item);
 
 private:
@@ -33,7 +33,7 @@ private:
     void end(bool& side);
     bool receive(Batch& batch);
 
-    Batch filling_;  // The reader's own.
+    Batch filling_;  // Only the reader thread uses this.
     std::mutex mutex_;
     std::condition_variable changed_;
     Batch ready_;

@@ -5,10 +5,10 @@
 #include "persistence/state/merged_rows.h"
 #include "persistence/state/state_reader.h"
 
-// The state that some files make up, for snapshots and backups.
 namespace gavel::persistence {
 
-// `files` is not empty. It keeps `token` for as long as it lives.
+// Returns a reader for the state in `files`, which must not be empty. The reader holds `token`
+// until it is destroyed.
 std::unique_ptr<StateReader> reader_of(RowFiles files, std::shared_ptr<void> token);
 
 }  // namespace gavel::persistence

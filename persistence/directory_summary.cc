@@ -1,4 +1,4 @@
-#include "persistence/glance.h"
+#include "persistence/directory_summary.h"
 
 #include <utility>
 
@@ -13,7 +13,8 @@ Result<Glance, StorageError> glance_at(const std::filesystem::path& folder) {
     constexpr MDB_dbi tables_of_log_max = 8;
     const StorageError no_member{.what = "no Gavel data found", .nothing_there = true};
     if (lacks_environment(folder, "log")) return in(folder, no_member);
-    // Without that file no member runs, and LMDB would make one that the next member cannot open.
+    // Without the lock file no member is running, and LMDB would create one that the next member
+    // cannot open.
     using Writer = lmdb::Environment::Writer;
     std::error_code ignored;
     const Writer writer = exists(folder / "log/lock.mdb", ignored) ? Writer::may_run : Writer::none;
