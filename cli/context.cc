@@ -13,7 +13,7 @@ void Context::say(const std::string& message, Tone tone) const {
 }
 
 std::string Context::line_for(const std::string& message, Tone tone) const {
-    return painted("gavel:", tone, err_color) + ' ' + printable(tls::without_secrets(message)) +
+    return painted("gavel:", tone, err_color) + ' ' + printable(tls::redact_secrets(message)) +
            '\n';
 }
 

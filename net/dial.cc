@@ -7,7 +7,7 @@
 #include <map>
 #include <utility>
 
-#include "net/names.h"
+#include "net/resolver.h"
 
 namespace gavel::net {
 namespace {
@@ -17,25 +17,26 @@ using boost::system::error_code;
 using std::chrono::milliseconds;
 using Clock = std::chrono::steady_clock;
 
-constexpr milliseconds look_interval{10};
+constexpr milliseconds poll_interval{10};
 
-// Owned by its caller alone: when it goes, its sockets and its timer cancel what is under way.
+// Runs one call of dial(). Only the caller owns it, and its destruction cancels the pending
+// operations of its sockets and its timer.
 class Dial : public std::enable_shared_from_this<Dial> {
 public:
     Dial(boost::asio::io_context& io, DialOptions options, std::function<void(DialResult)> done)
         : io_(io), options_(std::move(options)), done_(std::move(done)), timer_(io) {}
 
-    void look_after(milliseconds delay) {
+    void schedule_poll(milliseconds delay) {
         timer_.expires_after(delay);
         timer_.async_wait([weak = weak_from_this()](error_code error) {
             const auto self = weak.lock();
-            if (!error && self && self->done_) self->look();
+            if (!error && self && self->done_) self->poll();
         });
     }
 
 private:
     using Socket = std::shared_ptr<tcp::socket>;
-    // The first socket stays, for a round trip may take longer than `again`.
+    // The first socket stays open, because a round trip may take longer than `retry_interval`.
     struct Attempt {
         Socket first{};
         Socket newest{};
@@ -44,7 +45,7 @@ private:
     };
     struct Targets {
         std::vector<Address> addresses{};
-        std::string trouble{};
+        std::string error{};
         bool is_pending{};
         bool awaits_fresh{};
     };
@@ -52,50 +53,52 @@ private:
     Targets targets(Clock::time_point now) const {
         Targets all;
         for (const Address& address : options_.addresses) {
-            const Known known = known_of(address);
-            if (known.is_pending && now - known.asked_at < options_.fresh_within) {
+            const Resolution resolved = resolution_of(address);
+            if (resolved.is_pending && now - resolved.started_at < options_.fresh_within) {
                 all.awaits_fresh = true;
             } else {
-                all.addresses.insert(all.addresses.end(), known.addresses.begin(),
-                                     known.addresses.end());
+                all.addresses.insert(all.addresses.end(), resolved.addresses.begin(),
+                                     resolved.addresses.end());
             }
-            all.is_pending = all.is_pending || known.is_pending;
-            if ((!known.addresses.empty() && !all.awaits_fresh) || !all.trouble.empty()) continue;
-            all.trouble = "cannot resolve " + address.host + ": " +
-                          (known.is_pending ? "the DNS server does not respond" : known.trouble);
+            all.is_pending = all.is_pending || resolved.is_pending;
+            if ((!resolved.addresses.empty() && !all.awaits_fresh) || !all.error.empty()) continue;
+            all.error = "cannot resolve " + address.host + ": " +
+                        (resolved.is_pending ? "the DNS server does not respond" : resolved.error);
         }
-        if (options_.turns != nullptr) options_.turns->arrange(all.addresses);
-        if (options_.arrange) options_.arrange(all.addresses);
+        if (options_.rotation != nullptr) options_.rotation->reorder(all.addresses);
+        if (options_.filter) options_.filter(all.addresses);
         return all;
     }
 
-    void look() {
+    void poll() {
         const auto now = Clock::now();
         const Targets all = targets(now);
         const auto next = std::ranges::find_if(
             all.addresses, [this](const Address& each) { return !attempts_.contains(each); });
-        const bool waits =
+        const bool is_connecting =
             std::ranges::any_of(attempts_, [](const auto& one) { return !one.second.error; });
-        if (now >= options_.deadline) return end(failure(all));
+        if (now >= options_.deadline) return finish(failure(all));
         if (next != all.addresses.end()) {
-            if (!waits || now - last_begun_at_ >= options_.stagger) {
-                last_begun_at_ = now;
-                if (options_.turns != nullptr) options_.turns->put_last(*next);
+            if (!is_connecting || now - last_attempt_at_ >= options_.stagger) {
+                last_attempt_at_ = now;
+                if (options_.rotation != nullptr) options_.rotation->demote(*next);
                 attempts_[*next] = {.first = connect(*next), .tried_at = now};
             }
         } else if (attempts_.empty()) {
-            if (!all.is_pending || now - began_at_ >= options_.lookup_limit)
-                return end(failure(all));
-        } else if (waits ? now - last_begun_at_ >= options_.connect_limit : !all.awaits_fresh) {
-            return end(failure(all));
+            if (!all.is_pending || now - started_at_ >= options_.lookup_limit)
+                return finish(failure(all));
+        } else if (is_connecting ? now - last_attempt_at_ >= options_.connect_limit
+                                 : !all.awaits_fresh) {
+            return finish(failure(all));
         }
-        try_again(now);
-        look_after(now - began_at_ < look_interval ? milliseconds(1) : look_interval);
+        retry_attempts(now);
+        schedule_poll(now - started_at_ < poll_interval ? milliseconds(1) : poll_interval);
     }
 
-    void try_again(Clock::time_point now) {
+    void retry_attempts(Clock::time_point now) {
         for (auto& [address, attempt] : attempts_) {
-            if (!options_.again || now - attempt.tried_at < *options_.again) continue;
+            if (!options_.retry_interval || now - attempt.tried_at < *options_.retry_interval)
+                continue;
             attempt.newest = connect(address);
             attempt.tried_at = now;
         }
@@ -106,27 +109,28 @@ private:
         error_code ignored;
         socket->async_connect(
             {boost::asio::ip::make_address(address.host, ignored), address.port},
-            [weak = weak_from_this(), its = std::weak_ptr(socket), address](error_code error) {
+            [weak = weak_from_this(), weak_socket = std::weak_ptr(socket),
+             address](error_code error) {
                 const auto self = weak.lock();
-                const auto connected = its.lock();
+                const auto connected = weak_socket.lock();
                 if (!self || !connected) return;
-                if (!error) return self->end(Dialled{std::move(*connected), address});
+                if (!error) return self->finish(Dialled{std::move(*connected), address});
                 if (error == boost::asio::error::connection_refused &&
-                    address == self->options_.decisive) {
-                    return self->end(DialFailure{DialFailure::Kind::refused, error.message()});
+                    address == self->options_.authoritative) {
+                    return self->finish(DialFailure{DialFailure::Kind::refused, error.message()});
                 }
                 self->attempts_.at(address).error = error;
-                self->look();
+                self->poll();
             });
-        // A command that this process runs has no business with it.
+        // Child processes must not inherit the socket.
         ::fcntl(socket->native_handle(), F_SETFD, FD_CLOEXEC);
         return socket;
     }
 
     DialFailure failure(const Targets& all) const {
         using Kind = DialFailure::Kind;
-        if (attempts_.empty() && (!all.trouble.empty() || Clock::now() < options_.deadline)) {
-            return {all.is_pending ? Kind::lookup_late : Kind::no_address, all.trouble};
+        if (attempts_.empty() && (!all.error.empty() || Clock::now() < options_.deadline)) {
+            return {all.is_pending ? Kind::lookup_late : Kind::no_address, all.error};
         }
         const error_code refused = boost::asio::error::connection_refused;
         error_code worst = attempts_.empty() ? error_code() : refused;
@@ -137,7 +141,7 @@ private:
         return {all.is_pending ? Kind::lookup_late : kind, worst ? worst.message() : "timed out"};
     }
 
-    void end(DialResult result) {
+    void finish(DialResult result) {
         timer_.cancel();
         attempts_.clear();
         std::exchange(done_, {})(std::move(result));
@@ -148,8 +152,8 @@ private:
     std::function<void(DialResult)> done_;
     boost::asio::steady_timer timer_;
     std::map<Address, Attempt> attempts_{};
-    Clock::time_point began_at_ = Clock::now();
-    Clock::time_point last_begun_at_{};
+    Clock::time_point started_at_ = Clock::now();
+    Clock::time_point last_attempt_at_{};
 };
 
 }  // namespace
@@ -157,9 +161,9 @@ private:
 std::shared_ptr<void> dial(boost::asio::io_context& io, DialOptions options,
                            std::function<void(DialResult)> done) {
     for (const Address& address : options.addresses) look_up(address);
-    auto made = std::make_shared<Dial>(io, std::move(options), std::move(done));
-    made->look_after(milliseconds(0));
-    return made;
+    auto started = std::make_shared<Dial>(io, std::move(options), std::move(done));
+    started->schedule_poll(milliseconds(0));
+    return started;
 }
 
 }  // namespace gavel::net

@@ -11,48 +11,52 @@
 
 #include "base/address.h"
 #include "base/result.h"
-#include "net/turns.h"
+#include "net/address_rotation.h"
 
 namespace gavel::net {
 
 struct DialOptions {
-    std::vector<Address> addresses{};  // Of one party, the most likely first.
+    std::vector<Address> addresses{};  // All addresses belong to one peer. The likeliest is first.
     std::chrono::milliseconds lookup_limit{2'000};
-    std::chrono::milliseconds connect_limit{2'000};  // For each numeric address.
+    std::chrono::milliseconds connect_limit{2'000};  // This applies to each IP address.
     std::chrono::steady_clock::time_point deadline = std::chrono::steady_clock::time_point::max();
-    // A lookup is waited for until it is so old. Then the name's last addresses are used.
+    // The dial waits for a DNS lookup until it is this old. Then it uses the cached addresses.
     std::chrono::milliseconds fresh_within{50};
-    // The next address is tried when the others have failed, or after so long (RFC 8305, section
+    // The next address is tried when the others have failed, or after this delay (RFC 8305, section
     // 5).
     std::chrono::milliseconds stagger{250};
-    // Each address is tried anew so often. The kernel would repeat a lost SYN only after a second.
-    std::optional<std::chrono::milliseconds> again{};
-    std::optional<Address> decisive{};  // Numeric. A refusal there is the outcome, at once.
-    // May drop and reorder the numeric addresses, each time that they are looked at.
-    std::function<void(std::vector<Address>&)> arrange{};
-    Turns* turns{};  // Orders the addresses; each that is tried is put last there.
+    // Each address is retried at this interval, because the kernel would resend a lost SYN only
+    // after a second.
+    std::optional<std::chrono::milliseconds> retry_interval{};
+    // If this IP address refuses the connection, the dial fails at once.
+    std::optional<Address> authoritative{};
+    // This function may remove and reorder the IP addresses. It is called each time they are
+    // polled.
+    std::function<void(std::vector<Address>&)> filter{};
+    // The rotation orders the addresses. Each address that is tried is demoted in it.
+    AddressRotation* rotation{};
 };
 
 struct Dialled {
     boost::asio::ip::tcp::socket socket;
-    Address at{};  // Numeric.
+    Address at{};  // This is an IP address, not a name.
 };
 
 struct DialFailure {
     enum class Kind : std::uint8_t {
-        no_address,   // Nothing was tried: the lookup failed, or `arrange` left nothing.
-        lookup_late,  // The lookup goes on, and may give the next attempt a better address.
-        refused,      // At every address.
+        no_address,   // Nothing was tried, because the lookup failed or `filter` left no address.
+        lookup_late,  // The lookup continues, and may give the next attempt a better address.
+        refused,      // Every address refused the connection.
         unreachable,
     };
     Kind kind{};
-    std::string why{};  // Empty only where `arrange` left nothing.
+    std::string why{};  // It is empty only if `filter` left no address.
 };
 
 using DialResult = Result<Dialled, DialFailure>;
 
-// Connects to whichever address answers first. `done` is called once, later, on the thread that
-// runs `io`, unless the returned object has gone by then.
+// Connects to the address that responds first. `done` is called once, later, on the thread that
+// runs `io`. Destroying the returned object cancels the dial, and `done` is then not called.
 [[nodiscard]] std::shared_ptr<void> dial(boost::asio::io_context& io, DialOptions options,
                                          std::function<void(DialResult)> done);
 

@@ -15,9 +15,9 @@ boost::system::error_code bind_to(Acceptor& acceptor, const Address& address, bo
     if (!error) acceptor.open(endpoint.protocol(), error);
     if (!error) acceptor.set_option(Acceptor::reuse_address(true), error);
     if (error) return error;
-    // It holds for IPv6, too. Where it is refused, bind() tells what that costs.
-    const int frees = may_be_absent ? 1 : 0;
-    ::setsockopt(acceptor.native_handle(), IPPROTO_IP, IP_FREEBIND, &frees, sizeof frees);
+    // The option also applies to IPv6. If it is rejected, bind() reports any resulting error.
+    const int free_bind = may_be_absent ? 1 : 0;
+    ::setsockopt(acceptor.native_handle(), IPPROTO_IP, IP_FREEBIND, &free_bind, sizeof free_bind);
     acceptor.bind(endpoint, error);
     return error;
 }
@@ -34,8 +34,8 @@ Result<Listeners, ConfigError> listen_on(boost::asio::io_context& io,
         auto error = bind_to(acceptor, address, true);
         if (!error) acceptor.listen(Acceptor::max_listen_connections, error);
         if (error) failure = {"cannot listen on " + to_string(address) + ": " + error.message()};
-        // A name may have an IPv6 address on a machine without IPv6, or one that lacks its zone.
-        if (error && !is_here(address)) continue;
+        // A name may have an IPv6 address that lacks its zone, or this machine may have no IPv6.
+        if (error && !is_local_address(address)) continue;
         if (error) return failure;
         listeners.port = acceptor.local_endpoint().port();
         listeners.acceptors.push_back(std::move(acceptor));
@@ -44,7 +44,7 @@ Result<Listeners, ConfigError> listen_on(boost::asio::io_context& io,
     return listeners;
 }
 
-bool is_here(const Address& address) {
+bool is_local_address(const Address& address) {
     boost::asio::io_context io(1);
     Acceptor acceptor(io);
     return !bind_to(acceptor, {address.host, 0}, false);

@@ -13,16 +13,16 @@ using Acceptor = boost::asio::basic_socket_acceptor<boost::asio::ip::tcp,
                                                     boost::asio::io_context::executor_type>;
 
 struct Listeners {
-    std::vector<Acceptor> acceptors{};  // At least one.
+    std::vector<Acceptor> acceptors{};  // There is at least one.
     std::uint16_t port{};
 };
 
-// Listens on all these numeric addresses, also on those that this machine does not have yet. They
-// share one port; 0 picks a free one.
+// Listens on all these IP addresses, including those that this machine does not have yet. They
+// share one port; port 0 picks a free one.
 Result<Listeners, ConfigError> listen_on(boost::asio::io_context& io,
                                          const std::vector<Address>& addresses);
 
-// Whether this machine has that numeric address now.
-bool is_here(const Address& address);
+// Returns whether this machine currently has the IP address.
+bool is_local_address(const Address& address);
 
 }  // namespace gavel::net

@@ -10,22 +10,22 @@
 namespace gavel::net {
 namespace {
 
-constexpr mode_t for_everybody = 0666;
+constexpr mode_t world_writable = 0666;
 
 std::error_code last_error() { return {errno, std::generic_category()}; }
 
-// Empty: the path is free now.
-std::string clear_the_way(const std::string& path) {
+// Returns why the path cannot be used, or an empty string if it is free now.
+std::string remove_stale_socket(const std::string& path) {
     struct stat found {};
     if (::lstat(path.c_str(), &found) != 0) return {};
     if (!S_ISSOCK(found.st_mode)) return "the path exists and is not a socket";
-    const auto tried = connect_at(path);
-    if (tried) ::close(*tried);
-    if (tried || tried.error() == std::errc::resource_unavailable_try_again) {
+    const auto probe = connect_at(path);
+    if (probe) ::close(*probe);
+    if (probe || probe.error() == std::errc::resource_unavailable_try_again) {
         return "another process is listening on it";
     }
-    // Whoever may not connect cannot tell whether the socket is dead.
-    if (tried.error() != std::errc::connection_refused) return tried.error().message();
+    // A process that is not allowed to connect cannot tell whether the socket is stale.
+    if (probe.error() != std::errc::connection_refused) return probe.error().message();
     return ::unlink(path.c_str()) == 0 ? "" : last_error().message();
 }
 
@@ -49,7 +49,7 @@ Result<std::unique_ptr<LocalListener>, ConfigError> LocalListener::open(boost::a
         return ConfigError{"cannot listen on " + path + ": " + why};
     };
     if (path.size() > socket_path_bytes_max) return failure("the path is too long for a socket");
-    if (const std::string why = clear_the_way(path); !why.empty()) return failure(why);
+    if (const std::string why = remove_stale_socket(path); !why.empty()) return failure(why);
 
     std::unique_ptr<LocalListener> listener(new LocalListener(io));
     boost::system::error_code error;
@@ -60,12 +60,12 @@ Result<std::unique_ptr<LocalListener>, ConfigError> LocalListener::open(boost::a
     }
     if (error) return failure(error.message());
 
-    struct stat made {};
-    if (::lstat(path.c_str(), &made) != 0) return failure(last_error().message());
+    struct stat created {};
+    if (::lstat(path.c_str(), &created) != 0) return failure(last_error().message());
     listener->path_ = path;
-    listener->device_ = made.st_dev;
-    listener->inode_ = made.st_ino;
-    if (::chmod(path.c_str(), for_everybody) != 0) return failure(last_error().message());
+    listener->device_ = created.st_dev;
+    listener->inode_ = created.st_ino;
+    if (::chmod(path.c_str(), world_writable) != 0) return failure(last_error().message());
     listener->acceptor_.listen(Acceptor::max_listen_connections, error);
     if (error) return failure(error.message());
     return listener;
@@ -77,7 +77,7 @@ void LocalListener::close() {
     acceptor_.close(ignored);
 }
 
-// Somebody may have removed the file, and another member made its own.
+// The file may have been removed, and another member may have created its own at the same path.
 void LocalListener::remove_file() {
     const std::string path = std::exchange(path_, {});
     struct stat found {};

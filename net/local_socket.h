@@ -13,21 +13,23 @@
 #include "base/address.h"
 #include "base/result.h"
 
-// Unix sockets, by their paths.
+// This file connects to and listens on Unix sockets.
 namespace gavel::net {
 
 inline constexpr std::size_t socket_path_bytes_max = sizeof(sockaddr_un::sun_path) - 1;
 
-// Gives a descriptor, and never waits. A listener whose queue is full gives EAGAIN.
+// Returns a connected descriptor without blocking. The error is EAGAIN if the listener's queue is
+// full.
 Result<int, std::error_code> connect_at(const std::string& path);
 
-// Owns the socket's file. Every user who reaches its folder may connect.
+// Listens on a Unix socket and owns its file. Every user who can reach its directory may connect.
+// It is used only on the thread that runs its io_context.
 class LocalListener {
 public:
     using Acceptor = boost::asio::basic_socket_acceptor<boost::asio::local::stream_protocol,
                                                         boost::asio::io_context::executor_type>;
 
-    // It replaces a socket that a dead process has left, and nothing else.
+    // Replaces a stale socket that a dead process left at `path`, but no other file.
     static Result<std::unique_ptr<LocalListener>, ConfigError> open(boost::asio::io_context& io,
                                                                     const std::string& path);
     ~LocalListener() { remove_file(); }
@@ -42,7 +44,7 @@ private:
     void remove_file();
 
     Acceptor acceptor_;
-    std::string path_{};  // Empty: it has no file.
+    std::string path_{};  // It is empty if the listener owns no file.
     dev_t device_{};
     ino_t inode_{};
 };

@@ -114,7 +114,7 @@ int list_tokens(const Context& context, const std::string& identity) {
 
 int revoke_token(const Context& context, const TokenOptions& options) {
     // Whoever has found a token that leaked has the whole of it at hand.
-    const auto proof = tls::proof_of(options.name);
+    const auto proof = tls::digest_token(options.name);
     const std::string id = proof ? hex(proof->id) : options.name;
     return send_change(
         context,

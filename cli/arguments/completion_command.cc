@@ -16,7 +16,6 @@
 #include "cli/arguments/completion_scripts.h"
 #include "cli/client/endpoint.h"
 #include "cli/exit_code.h"
-#include "cli/client/http_client.h"
 #include "cli/client/json.h"
 #include "cli/client/named_clusters.h"
 #include "cli/arguments/options.h"

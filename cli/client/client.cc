@@ -7,12 +7,14 @@
 #include "base/invariant.h"
 #include "cli/client/credentials.h"
 #include "cli/output/text.h"
-#include "net/names.h"
+#include "net/resolver.h"
 
 namespace gavel::cli {
 
 namespace {
 
+using net::HttpFailure;
+using net::HttpRequest;
 using std::chrono::milliseconds;
 using Clock = std::chrono::steady_clock;
 
@@ -27,8 +29,11 @@ HttpRequest request_of(const Call& call, const std::string& request_id) {
                         .headers = call.headers,
                         .body = call.body,
                         .time_limit = call.attempt_limit,
-                        .header_limit = call.header_limit,
-                        .on_partial = call.on_partial};
+                        .header_limit = call.header_limit};
+    request.on_headers = [&call](const HttpResponse& response) {
+        if (call.on_partial && !response.header("gavel-partial").empty()) call.on_partial();
+    };
+    request.headers.emplace(request.headers.begin(), "User-Agent", "gavel/" GAVEL_VERSION);
     request.headers.emplace_back("X-Request-Id", request_id);
     if (!call.body.empty() || call.method == "PUT") {
         request.headers.emplace_back("Content-Type", call.content_type);
@@ -40,7 +45,7 @@ const char* code_of(HttpFailure::Kind kind) {
     switch (kind) {
         case HttpFailure::Kind::refused:
         case HttpFailure::Kind::no_tls:
-        case HttpFailure::Kind::distrusted:
+        case HttpFailure::Kind::certificate_rejected:
             return "refused";
         case HttpFailure::Kind::bad_file:
             return "bad-file";
@@ -49,7 +54,7 @@ const char* code_of(HttpFailure::Kind kind) {
             return "timed-out";
         case HttpFailure::Kind::interrupted:
             return "interrupted";
-        case HttpFailure::Kind::unshaken:
+        case HttpFailure::Kind::handshake_failed:
         case HttpFailure::Kind::broken:
             break;
     }
@@ -58,8 +63,8 @@ const char* code_of(HttpFailure::Kind kind) {
 
 Failure::Mismatch mismatch_of(HttpFailure::Kind kind) {
     if (kind == HttpFailure::Kind::no_tls) return Failure::Mismatch::no_tls;
-    return kind == HttpFailure::Kind::distrusted ? Failure::Mismatch::other
-                                                 : Failure::Mismatch::none;
+    return kind == HttpFailure::Kind::certificate_rejected ? Failure::Mismatch::other
+                                                           : Failure::Mismatch::none;
 }
 
 bool lacks_key(const Call& call) {
@@ -162,7 +167,9 @@ private:
 }  // namespace
 
 Client::Client(std::vector<Endpoint> endpoints, int interrupt_fd)
-    : endpoints_(std::move(endpoints)), interrupt_fd_(interrupt_fd), http_(interrupt_fd) {
+    : endpoints_(std::move(endpoints)),
+      interrupt_fd_(interrupt_fd),
+      http_(net::HttpOptions{.interrupt_fd = interrupt_fd}) {
     invariant(!endpoints_.empty(), "a client has at least one endpoint");
 }
 
@@ -266,7 +273,9 @@ Result<HttpResponse, Failure> Client::attempt_verbatim(const Call& call) {
     const std::string request_id = random_id();
     HttpRequest request = request_of(call, request_id);
     look_up_all(request);
-    const auto send = [this](const HttpRequest& proved) { return http_.send(present(), proved); };
+    const auto send = [this](const HttpRequest& proved) {
+        return http_.send(http_server_of(present()), proved);
+    };
     return judge(send_with_token(present(), std::move(request), send), request_id);
 }
 
@@ -278,7 +287,7 @@ Result<HttpResponse, Failure> Client::stream(
     const auto deadline = Clock::now() + call.header_limit.value_or(call.attempt_limit);
     for (std::size_t since_late = endpoints_.size();; use_next_endpoint()) {
         auto answer = send_with_token(present(), request, [&](const HttpRequest& proved) {
-            return http_.stream(present(), proved, on_piece);
+            return http_.stream(http_server_of(present()), proved, on_piece);
         });
         const auto is = [&](HttpFailure::Kind kind) {
             return !answer && answer.error().kind == kind;
@@ -292,7 +301,7 @@ Result<HttpResponse, Failure> Client::stream(
 }
 
 void Client::use_next_endpoint() {
-    http_.leave_address();
+    http_.rotate_address();
     present_ = (present_ + 1) % endpoints_.size();
 }
 
@@ -339,7 +348,8 @@ Result<HttpResponse, Failure> Client::judge(Result<HttpResponse, HttpFailure> an
         return failure;
     }
 
-    const auto& [kind, message, was_answered, is_barred] = answer.error();
+    const HttpFailure::Kind kind = answer.error().kind;
+    const std::string& message = answer.error().message;
     const std::string url = endpoints_[present_].url();
     if (kind == HttpFailure::Kind::interrupted) return Failure{.code = code_of(kind)};
     use_next_endpoint();
@@ -347,15 +357,15 @@ Result<HttpResponse, Failure> Client::judge(Result<HttpResponse, HttpFailure> an
         return Failure{.code = code_of(kind), .detail = message};
     const Failure::Mismatch mismatch = mismatch_of(kind);
     const bool was_not_taken = kind == HttpFailure::Kind::refused ||
-                               kind == HttpFailure::Kind::unshaken ||
+                               kind == HttpFailure::Kind::handshake_failed ||
                                mismatch != Failure::Mismatch::none;
     return Failure{.code = code_of(kind),
                    .detail = url + ": " + message,
                    .request_id = request_id,
                    .retryable = true,
-                   .may_be_done = !was_not_taken || was_answered,
+                   .may_be_done = !was_not_taken || answer.error().was_answered,
                    .mismatch = mismatch,
-                   .is_barred = is_barred};
+                   .is_barred = answer.error().is_inaccessible};
 }
 
 }  // namespace gavel::cli

@@ -13,8 +13,8 @@
 #include "base/result.h"
 #include "cli/client/endpoint.h"
 #include "cli/client/failure.h"
-#include "cli/client/http_client.h"
 #include "cli/client/write_sequence.h"
+#include "net/http_client.h"
 
 namespace gavel::cli {
 
@@ -36,7 +36,8 @@ struct Call {
     bool awaits_last_answer = false;
     // It uses all its patience, though the members have said for seconds that nobody leads.
     bool outlasts_no_leader = false;
-    std::function<void()> on_partial{};  // As in HttpRequest.
+    // This is called when a stream begins that omits what the caller may not read.
+    std::function<void()> on_partial{};
 };
 
 // The cluster as one server: any endpoint answers any call, so the next one is tried when one does
@@ -72,13 +73,13 @@ private:
     Result<HttpResponse, Failure> call_verbatim(const Call& call);
     Result<HttpResponse, Failure> attempt_verbatim(const Call& call);
     Result<HttpResponse, Failure> repeat(const Call& call, bool& may_be_done);
-    void look_up_all(HttpRequest& request) const;
-    Result<HttpResponse, Failure> judge(Result<HttpResponse, HttpFailure> answer,
+    void look_up_all(net::HttpRequest& request) const;
+    Result<HttpResponse, Failure> judge(Result<HttpResponse, net::HttpFailure> answer,
                                         const std::string& request_id);
 
     std::vector<Endpoint> endpoints_;
     int interrupt_fd_;
-    HttpClient http_;
+    net::HttpClient http_;
     WriteSequence sequence_;
     std::size_t present_ = 0;
     std::set<std::size_t> foreign_{};  // Endpoints whose last answer was another server's refusal.

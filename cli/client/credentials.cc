@@ -38,7 +38,7 @@ Credentials::Credentials(TlsFiles files)
     : files_(std::move(files)), kept_(std::make_unique<Kept>()) {}
 Credentials::~Credentials() = default;
 
-Result<std::shared_ptr<const tls::Keyring>, Complaint> Credentials::keyring() {
+Result<std::shared_ptr<const tls::Keyring>, ConfigError> Credentials::keyring() {
     const std::lock_guard lock(kept_->mutex);
     if (kept_->keyring) {
         kept_->keyring->renew(tls::Keyring::When::at_once);
@@ -49,14 +49,18 @@ Result<std::shared_ptr<const tls::Keyring>, Complaint> Credentials::keyring() {
                                                       .key = {"--cert-key", key},
                                                       .authorities = {"--ca", files_.authorities},
                                                       .rules = {.party = tls::Party::server}}});
-    if (!opened) return Complaint{opened.error().what};
+    if (!opened) return opened.error();
     kept_->keyring = *opened;
     return kept_->keyring;
 }
 
-Result<std::shared_ptr<const tls::Keyring>, Complaint> keyring_for(const Endpoint& endpoint) {
-    if (!endpoint.is_secure) return {};
-    return endpoint.credentials ? endpoint.credentials->keyring() : Credentials({}).keyring();
+net::HttpServer http_server_of(const Endpoint& endpoint) {
+    net::HttpServer server{.address = endpoint.address(), .socket = endpoint.socket};
+    if (!endpoint.is_secure) return server;
+    server.load_keyring = [credentials = endpoint.credentials] {
+        return credentials ? credentials->keyring() : Credentials({}).keyring();
+    };
+    return server;
 }
 
 Result<TokenFile::Secret, Complaint> token_for(const Endpoint& endpoint) {

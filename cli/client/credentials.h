@@ -9,10 +9,7 @@
 #include "cli/arguments/complaint.h"
 #include "cli/client/endpoint.h"
 #include "cli/client/token_file.h"
-
-namespace gavel::tls {
-class Keyring;
-}
+#include "net/http_client.h"
 
 namespace gavel::cli {
 
@@ -39,7 +36,7 @@ public:
 
     bool has_files() const { return files_.any(); }
     bool has_certificate() const { return !files_.certificate.empty(); }
-    Result<std::shared_ptr<const tls::Keyring>, Complaint> keyring();
+    Result<std::shared_ptr<const tls::Keyring>, ConfigError> keyring();
     TokenFile& token() { return token_; }
 
     // Some answer has left out what the caller may not read.
@@ -52,8 +49,8 @@ private:
     TokenFile token_{files_.token};
 };
 
-// Null: the endpoint is plain. One without credentials is checked by the system's CAs.
-Result<std::shared_ptr<const tls::Keyring>, Complaint> keyring_for(const Endpoint& endpoint);
+// An https endpoint without credentials is verified against the system's CAs.
+net::HttpServer http_server_of(const Endpoint& endpoint);
 
 // Empty: there is none for that endpoint. A token never crosses a network in plain.
 Result<TokenFile::Secret, Complaint> token_for(const Endpoint& endpoint);

@@ -2,8 +2,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "cli/exit_code.h"
 #include "cli/client/json.h"
+#include "cli/exit_code.h"
 #include "cli/output/text.h"
 
 namespace gavel::cli {

@@ -3,9 +3,11 @@
 #include <cstdint>
 #include <string>
 
-#include "cli/client/http_client.h"
+#include "net/http_client.h"
 
 namespace gavel::cli {
+
+using net::HttpResponse;
 
 // Why a call to the cluster did not do what was asked, in the server's words where it gave any
 // (RFC 9457 problem+json), else in ours.
@@ -25,7 +27,7 @@ struct Failure {
     bool out_of_patience = false;  // A later attempt might have succeeded, but time was up.
     std::string body{};            // The whole problem, for the members that only some codes have.
     Mismatch mismatch{};
-    bool is_barred = false;     // As in HttpFailure.
+    bool is_barred = false;     // As HttpFailure::is_inaccessible.
     bool leaves_doubt = false;  // The call was a write, and may have been done.
 
     bool met_no_member() const { return is_foreign || code == "refused"; }

@@ -13,7 +13,7 @@
 #include "cli/files/input.h"
 #include "cli/output/text.h"
 #include "tls/pem.h"
-#include "tls/saved_text.h"
+#include "tls/text_encoding.h"
 #include "tls/token.h"
 
 namespace gavel::cli {
@@ -137,7 +137,7 @@ private:
 
     // Empty: the text is no file's name. A complaint would print a key that was pasted here.
     std::string path_of(const std::string& text) const {
-        if (text.empty() || tls::holds_pem(text) || tls::without_secrets(text) != text ||
+        if (text.empty() || tls::holds_pem(text) || tls::redact_secrets(text) != text ||
             text.find('\0') != std::string::npos)
             return {};
         if (text.starts_with("~/") && !home_.empty()) return home_ + text.substr(1);

@@ -174,7 +174,7 @@ Result<std::vector<MadeCert>, Complaint> make_authorities(const std::filesystem:
             if (is_taken(file))
                 return Complaint{file + " already exists; use a different --dir for new CAs"};
         }
-        const auto authority = tls::Authority::found("Gavel " + word_for(role) + mark, validity);
+        const auto authority = tls::Authority::create("Gavel " + word_for(role) + mark, validity);
         texts.push_back({files.key, authority.key.pem()});
         texts.push_back({files.certificate, authority.certificate.pem()});
         made.push_back({authority.certificate, files.certificate, files.key});

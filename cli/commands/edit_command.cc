@@ -22,7 +22,7 @@
 #include "cli/lock/signals.h"
 #include "cli/lock/supervisor.h"
 #include "cli/output/text.h"
-#include "tls/saved_text.h"
+#include "tls/text_encoding.h"
 
 namespace gavel::cli {
 

@@ -20,9 +20,9 @@ using Level = Finding::Level;
 // People read logs of several machines side by side.
 constexpr milliseconds clock_limit{1'000};
 
-std::string called(const KnownMember& member) { return doctor::called(member.name, member.id); }
+std::string called(const KnownMember& member) { return doctor::display_name(member.name, member.id); }
 std::string called(const Asked& asked) {
-    return asked.answered() ? doctor::called(asked.status.name, asked.status.id) : asked.url;
+    return asked.answered() ? doctor::display_name(asked.status.name, asked.status.id) : asked.url;
 }
 
 bool is_loopback(const Endpoint& endpoint) {
@@ -46,10 +46,10 @@ bool misses(const Asked& asked, std::uint64_t member) {
            !known->is_heard();
 }
 
-doctor::Picture picture_of(const Survey& survey) {
+doctor::ClusterView picture_of(const Survey& survey) {
     const Asked* best = survey.best();
     if (best == nullptr) return {};
-    doctor::Picture picture{.best = &best->status,
+    doctor::ClusterView picture{.best = &best->status,
                             .members = best->members,
                             .has_pending = best->has_pending,
                             .apart = survey.apart,
@@ -280,7 +280,7 @@ private:
 
     const Survey& survey_;
     const Asked* best_;
-    doctor::Examination examination_;
+    doctor::HealthCheck examination_;
 };
 
 }  // namespace

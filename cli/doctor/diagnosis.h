@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "cli/doctor/survey.h"
-#include "doctor/examination.h"
+#include "doctor/health_check.h"
 
 namespace gavel::cli {
 

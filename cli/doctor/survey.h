@@ -12,7 +12,7 @@
 #include "cli/exit_code.h"
 #include "cli/client/failure.h"
 #include "cli/restart/turns.h"
-#include "doctor/accounts.h"
+#include "doctor/member_status.h"
 
 namespace gavel::cli {
 

@@ -6,7 +6,7 @@
 #include "base/utf8.h"
 #include "cli/files/input.h"
 #include "cli/client/json.h"
-#include "tls/saved_text.h"
+#include "tls/text_encoding.h"
 
 namespace gavel::cli {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "base/result.h"
 #include "cli/client/client.h"
-#include "doctor/accounts.h"
+#include "doctor/member_status.h"
 
 // What the cluster knows of restarts in turn (docs/upgrade.md, "Rolling restart"). It stands in
 // ordinary locks and keys, so members need no rules for it:

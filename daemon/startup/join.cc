@@ -1,6 +1,7 @@
 #include "daemon/startup/join.h"
 
 #include <fcntl.h>
+#include <sys/signalfd.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -17,11 +18,12 @@
 
 #include "base/hex.h"
 #include "core/membership/roster.h"
-#include "daemon/startup/bootstrap.h"
 #include "daemon/logging/complaint.h"
-#include "daemon/http_call.h"
 #include "daemon/process/stop_signals.h"
+#include "daemon/startup/bootstrap.h"
 #include "daemon/tls/tls_manager.h"
+#include "net/address_rotation.h"
+#include "net/http_client.h"
 #include "persistence/folder.h"
 #include "statemachine/levels.h"
 
@@ -71,7 +73,7 @@ Result<std::uint64_t, ConfigError> incarnation_for(const fs::path& folder) {
 }
 
 // Why a cluster said no, from its RFC 9457 problem.
-std::string reason_in(const HttpAnswer& response) {
+std::string reason_in(const net::HttpResponse& response) {
     const json problem = json::parse(response.body, nullptr, false);
     for (const char* field : {"detail", "title"}) {
         const auto text = problem.find(field);
@@ -141,25 +143,53 @@ Result<Newcomer, ConfigError> newcomer_from(const std::string& body,
     return Newcomer{std::move(identity), std::move(incarnations), has_access_control};
 }
 
-Result<std::string, ConfigError> field_of_token(const Options& options) {
+// Sends one request on a new connection, and returns early if the process is asked to stop. The
+// address that was used goes last in `rotation`. Without a keyring, the request is in plaintext.
+Result<net::HttpResponse, net::HttpFailure> call_member(
+    const Address& member, net::HttpRequest request, net::AddressRotation& rotation,
+    const std::shared_ptr<const tls::Keyring>& keyring) {
+    sigset_t stops;
+    sigemptyset(&stops);
+    for (const int signal : {SIGTERM, SIGINT}) sigaddset(&stops, signal);
+    const int stop_fd = ::signalfd(-1, &stops, SFD_CLOEXEC);
+    net::HttpClient client(net::HttpOptions{.interrupt_fd = stop_fd,
+                                            .body_bytes_max = 1 << 20,
+                                            .requires_revision = false,
+                                            .extends_deadline = false,
+                                            .fresh_within = std::chrono::milliseconds(50),
+                                            .rotation = &rotation});
+    if (stop_fd >= 0) ::close(stop_fd);
+
+    net::HttpServer server{.address = member};
+    if (keyring) server.load_keyring = [&keyring] { return keyring; };
+    request.headers.emplace_back("Content-Type", "application/json");
+    request.headers.emplace_back("Connection", "close");
+    request.lookup_limit = probe_within;
+    auto response = client.send(server, request);
+    client.rotate_address();
+    return response;
+}
+
+Result<net::HttpHeaders, ConfigError> field_of_token(const Options& options) {
     const std::string& file = options.access.join_token_file;
     if (file.empty()) return {};
     const auto& token = options.access.join_token.read(file);
     if (!token) return token.error();
-    return Result<std::string, ConfigError>(boost::system::in_place_value,
-                                            "Authorization: Bearer " + *token + "\r\n");
+    return net::HttpHeaders{{"Authorization", "Bearer " + *token}};
 }
 
 // Why the member is none to join for one that has the list of founders. It may be a host that has
 // not yet got that list. A cluster of several that has shrunk remembers whom it removed.
-std::optional<HttpSilence> doubt_of(const Options& options, const Address& member,
-                                    net::Turns& turns,
-                                    const std::shared_ptr<const tls::Keyring>& keyring) {
+std::optional<net::HttpFailure> doubt_of(const Options& options, const Address& member,
+                                         net::AddressRotation& rotation,
+                                         const std::shared_ptr<const tls::Keyring>& keyring) {
     if (!options.initial_cluster) return std::nullopt;
-    const auto ask = [&](const std::string& fields) {
-        return http_call(member, "GET /v1/members", fields, "", probe_within, turns, keyring);
+    const auto ask = [&](const net::HttpHeaders& fields) {
+        return call_member(member,
+                           {.target = "/v1/members", .headers = fields, .time_limit = probe_within},
+                           rotation, keyring);
     };
-    auto answer = ask("");
+    auto answer = ask({});
     // A lone host may have the same first token. An invitation reads nothing, but holds only in the
     // cluster that gave it.
     if (answer && (answer->status == 401 || answer->status == 403)) {
@@ -167,18 +197,20 @@ std::optional<HttpSilence> doubt_of(const Options& options, const Address& membe
             answer = ask(*field);
     }
     if (!answer) return answer.error();
-    if (answer->status >= 500 || answer->status == 429) return HttpSilence{reason_in(*answer)};
+    if (answer->status >= 500 || answer->status == 429)
+        return net::HttpFailure{.cause = reason_in(*answer)};
     const json told = json::parse(answer->body, nullptr, false);
     if (!told.is_object() || !told.value("removed", json()).empty()) return std::nullopt;
     const json members = told.value("members", json());
     const bool is_alone = members.is_array() && members.size() == 1 && members[0].is_object() &&
                           members[0].value("member_id", json()) == 1;
     if (!is_alone) return std::nullopt;
-    return HttpSilence{"it is a single-member cluster, not the cluster of --initial-cluster"};
+    return net::HttpFailure{
+        .cause = "it is a single-member cluster, not the cluster of --initial-cluster"};
 }
 
 // A 4xx is the cluster's word, but for "too many requests". A proxy before a dead member says 502.
-bool is_worth_another_try(unsigned status) {
+bool is_worth_another_try(int status) {
     return status == 502 || status == 503 || status == 504 || status == 429;
 }
 
@@ -188,11 +220,11 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
     const auto peer_address = own_peer_address(options);
     if (!peer_address) return peer_address.error();
     Result<std::shared_ptr<tls::Keyring>, ConfigError> keyring;
-    if (options.joins_by_tls) keyring = keyring_to_join(options.tls);
+    if (options.joins_by_tls) keyring = open_join_keyring(options.tls);
     if (!keyring) return keyring.error();
     const auto shown = field_of_token(options);
     if (!shown) return shown.error();
-    std::string fields = *shown;
+    net::HttpHeaders fields = *shown;
     const bool was_joining = is_joining(options.data_dir);
     const auto incarnation = incarnation_for(options.data_dir);
     if (!incarnation) return incarnation.error();
@@ -201,28 +233,32 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
         .name = name_to_join_by(options).value_or("m-" + hex(*incarnation).substr(0, 8)),
         .incarnation = *incarnation,
         .peer_address = to_string(*peer_address)};
-    const RecordedNames own{identity.name, {peer_address->host}};
+    const MemberNames own{identity.name, {peer_address->host}};
     if (auto lack = check_own_certificate(options.tls, own)) return *std::move(lack);
     const json wish{{"name", identity.name},
                     {"peer_address", identity.peer_address},
                     {"role", options.join_as.value_or("voter")},
                     {"incarnation", hex(*incarnation)}};
     // The release at 705a2b5 would refuse another field of the body.
-    fields += "Gavel-Levels: 1-" + std::to_string(statemachine::newest_level) + "\r\n";
-    if (!options.join_as) fields += "Prefer: registered-role\r\n";
+    fields.emplace_back("Gavel-Levels", "1-" + std::to_string(statemachine::newest_level));
+    if (!options.join_as) fields.emplace_back("Prefer", "registered-role");
+    const net::HttpRequest request{.method = "POST",
+                                   .target = "/v1/members",
+                                   .headers = fields,
+                                   .body = wish.dump(),
+                                   .time_limit = answer_within};
     std::vector<std::string> said(options.join.size());
-    net::Turns turns;
+    net::AddressRotation rotation;
     bool may_be_registered = was_joining;
     for (std::size_t at = 0;; at = (at + 1) % said.size()) {
         if (*keyring) (*keyring)->renew(tls::Keyring::When::at_once);
-        const auto doubt = doubt_of(options, options.join[at], turns, *keyring);
-        const auto response = doubt ? *doubt
-                                    : http_call(options.join[at], "POST /v1/members", fields,
-                                                wish.dump(), answer_within, turns, *keyring);
+        const auto doubt = doubt_of(options, options.join[at], rotation, *keyring);
+        const auto response =
+            doubt ? *doubt : call_member(options.join[at], request, rotation, *keyring);
         if (response && response->status / 100 == 2) return newcomer_from(response->body, identity);
-        if (!doubt && (response || response.error().may_have_arrived)) may_be_registered = true;
+        if (!doubt && (response || response.error().was_sent)) may_be_registered = true;
         const std::string url = to_string(ClientUrl{options.join[at], options.joins_by_tls});
-        const std::string reason = response ? reason_in(*response) : response.error().reason;
+        const std::string reason = response ? reason_in(*response) : response.error().cause;
         if (response && !is_worth_another_try(response->status)) {
             const bool lacks_invitation = response->status == 401 ||
                                           response->body.find("\"forbidden\"") != std::string::npos;
@@ -238,10 +274,10 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
                                           identity.name + "' and pass it with --join-token-file"
                                     : "")};
         }
-        if (!is_asked_to_stop() && std::exchange(said[at], reason) != reason) {
+        if (!is_stop_requested() && std::exchange(said[at], reason) != reason) {
             remark("waiting to join through " + url + ": " + reason);
         }
-        if (is_asked_to_stop(join_pause / said.size())) {
+        if (is_stop_requested(join_pause / said.size())) {
             // No cluster has heard of it, so other options may still make it a founder.
             if (!may_be_registered) static_cast<void>(forget_registration(options.data_dir));
             return ConfigError{"--join: stopped before the cluster responded"};
@@ -256,18 +292,19 @@ std::optional<ConfigError> check_joining(const Options& options) {
         return ConfigError{"--peer-advertise: members cannot connect to the wildcard address " +
                            to_string(*address)};
     if (!options.joins_by_tls) return std::nullopt;
-    const auto keyring = keyring_to_join(options.tls);
+    const auto keyring = open_join_keyring(options.tls);
     return keyring ? std::nullopt : std::optional(keyring.error());
 }
 
 bool cluster_runs(const Options& options) {
     Result<std::shared_ptr<tls::Keyring>, ConfigError> keyring;
-    if (options.joins_by_tls) keyring = keyring_to_join(options.tls);
-    net::Turns turns;
+    if (options.joins_by_tls) keyring = open_join_keyring(options.tls);
+    net::AddressRotation rotation;
     return keyring && std::ranges::any_of(options.join, [&](const Address& member) {
-               const auto ready =
-                   http_call(member, "GET /readyz", "", "", probe_within, turns, *keyring);
-               return ready && ready->status == 200 && !doubt_of(options, member, turns, *keyring);
+               const auto ready = call_member(
+                   member, {.target = "/readyz", .time_limit = probe_within}, rotation, *keyring);
+               return ready && ready->status == 200 &&
+                      !doubt_of(options, member, rotation, *keyring);
            });
 }
 

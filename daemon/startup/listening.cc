@@ -15,28 +15,29 @@
 namespace gavel::daemon {
 namespace {
 
-std::string why_not_here(const net::Known& known) {
+std::string describe_unresolved(const net::Resolution& known) {
     if (!known.addresses.empty()) return "the name does not resolve to an address of this host";
-    return known.trouble.empty() ? "the DNS server does not respond" : known.trouble;
+    return known.error.empty() ? "the DNS server does not respond" : known.error;
 }
 
 }  // namespace
 
-// After a move a name may still lead to the old machine. Bound there, nobody would ever be served.
+// After a move, a name may still resolve to the old host. A listener on that address would never
+// receive a connection.
 std::vector<Address> addresses_to_bind(const Address& given) {
     if (is_numeric(given)) return {given};
     const ManagerPatience patience;
-    const auto silent_from = std::chrono::steady_clock::now() + std::chrono::seconds(1);
-    for (std::string said;;) {
+    const auto report_from = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+    for (std::string reported;;) {
         net::look_up(given);
-        if (is_asked_to_stop(std::chrono::milliseconds(said.empty() ? 2 : 100))) return {};
-        const net::Known known = net::known_of(given);
-        if (std::ranges::any_of(known.addresses, net::is_here)) return known.addresses;
-        if (known.is_pending && std::chrono::steady_clock::now() < silent_from) continue;
-        // A mistyped address would be waited for in vain. Binding it fails, and says so.
+        if (is_stop_requested(std::chrono::milliseconds(reported.empty() ? 2 : 100))) return {};
+        const net::Resolution known = net::resolution_of(given);
+        if (std::ranges::any_of(known.addresses, net::is_local_address)) return known.addresses;
+        if (known.is_pending && std::chrono::steady_clock::now() < report_from) continue;
+        // Waiting cannot help with a mistyped address. Binding it fails and reports the error.
         if (given.host.find_first_not_of("0123456789.") == std::string::npos) return {given};
-        const std::string why = why_not_here(known);
-        if (std::exchange(said, why) != why)
+        const std::string why = describe_unresolved(known);
+        if (std::exchange(reported, why) != why)
             remark("waiting to listen on " + to_string(given) + ": " + why);
     }
 }
@@ -59,12 +60,12 @@ Result<void, ConfigError> can_listen_at(const std::string& socket) {
     return {};
 }
 
-void warn_of_listener(std::string_view option, const Address& given,
+void warn_if_unreachable(std::string_view option, const Address& given,
                       const std::vector<Address>& bound) {
     const auto warn = [&](const log::Event& event) {
         log::write(event, {{"option", option}, {"address", to_string(bound.front())}});
     };
-    if (std::ranges::none_of(bound, net::is_here)) {
+    if (std::ranges::none_of(bound, net::is_local_address)) {
         warn(log::address_not_assigned);
     } else if (!is_loopback(given) && std::ranges::all_of(bound, is_loopback)) {
         warn(log::address_is_loopback);

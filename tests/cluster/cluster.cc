@@ -29,11 +29,11 @@ bool eventually(const std::function<bool()>& condition, std::chrono::millisecond
 Answer Client::call(const std::string& method, const std::string& target, const std::string& body,
                     std::vector<std::pair<std::string, std::string>> headers,
                     std::chrono::milliseconds time_limit) {
-    auto response = http_.send(endpoint_, {.method = method,
-                                           .target = target,
-                                           .headers = std::move(headers),
-                                           .body = body,
-                                           .time_limit = time_limit});
+    auto response = http_.send(server_, {.method = method,
+                                         .target = target,
+                                         .headers = std::move(headers),
+                                         .body = body,
+                                         .time_limit = time_limit});
     if (!response) return {};
     return {response->status, response->headers, response->body};
 }
@@ -44,7 +44,7 @@ void Client::watch(const std::string& target,
                    std::chrono::milliseconds quiet_limit) {
     headers.emplace_back("Accept", "text/event-stream");
     std::string buffer;
-    (void)http_.stream(endpoint_,
+    (void)http_.stream(server_,
                        {.target = target, .headers = std::move(headers), .time_limit = quiet_limit},
                        [&](std::string_view piece) {
                            // What came before has been searched.

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/http_client.h"
+#include "net/http_client.h"
 #include "tests/support/process.h"
 
 namespace gavel::test {
@@ -42,7 +42,8 @@ struct Answer {
 // One client of one member: a connection that is kept. Used by one thread.
 class Client {
 public:
-    explicit Client(int port) : endpoint_{"127.0.0.1", std::to_string(port)} {}
+    explicit Client(int port)
+        : server_{.address = {"127.0.0.1", static_cast<std::uint16_t>(port)}} {}
 
     Answer call(const std::string& method, const std::string& target, const std::string& body = "",
                 std::vector<std::pair<std::string, std::string>> headers = {},
@@ -53,8 +54,8 @@ public:
                std::chrono::milliseconds quiet_limit = 20s);
 
 private:
-    cli::Endpoint endpoint_;
-    cli::HttpClient http_;
+    net::HttpServer server_;
+    net::HttpClient http_;
 };
 
 // Real gaveld processes on loopback, with their data on the disk that holds the build.

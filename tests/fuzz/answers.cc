@@ -8,8 +8,8 @@
 #include <mutex>
 #include <thread>
 
-#include "cli/client/http_client.h"
 #include "cli/client/sse.h"
+#include "net/http_client.h"
 #include "tests/fuzz/target.h"
 
 namespace gavel::fuzz {
@@ -57,7 +57,7 @@ public:
         demand(::bind(listener_, any, size) == 0 && ::listen(listener_, 1) == 0 &&
                    ::getsockname(listener_, any, &size) == 0,
                "there is a free port");
-        endpoint_ = {.host = "127.0.0.1", .port = std::to_string(ntohs(address.sin_port))};
+        endpoint_ = {.address = {"127.0.0.1", ntohs(address.sin_port)}};
         std::thread([this] { serve(); }).detach();
     }
 
@@ -65,7 +65,7 @@ public:
         const std::lock_guard guard(mutex_);
         bytes_ = bytes;
     }
-    const cli::Endpoint& endpoint() const { return endpoint_; }
+    const net::HttpServer& endpoint() const { return endpoint_; }
 
 private:
     [[noreturn]] void serve() {
@@ -82,7 +82,7 @@ private:
     }
 
     int listener_ = ::socket(AF_INET, SOCK_STREAM, 0);
-    cli::Endpoint endpoint_;
+    net::HttpServer endpoint_;
     std::mutex mutex_;
     std::string bytes_;
 };
@@ -90,13 +90,13 @@ private:
 void read_answer(std::string_view input) {
     static Answerer& server = *new Answerer;  // Its thread outlives all destructors.
     server.answer_with(input);
-    const cli::HttpRequest request{.target = "/", .time_limit = std::chrono::minutes(1)};
+    const net::HttpRequest request{.target = "/", .time_limit = std::chrono::minutes(1)};
     std::string pieces;
-    const auto streamed = cli::HttpClient().stream(server.endpoint(), request, [&](auto piece) {
+    const auto streamed = net::HttpClient().stream(server.endpoint(), request, [&](auto piece) {
         pieces += piece;
         return true;
     });
-    const auto whole = cli::HttpClient().send(server.endpoint(), request);
+    const auto whole = net::HttpClient().send(server.endpoint(), request);
     if (!whole) return;
     demand(whole->status >= 400 || whole->headers.contains("gavel-revision"),
            "only a member reports success");

@@ -4,6 +4,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "cli/client/credentials.h"
 #include "tests/unit/cli/fake_server.h"
 
 namespace gavel::cli {
@@ -289,8 +290,9 @@ TEST(Client, TakesABodyOfAtMost256Mebibytes) {
             return FakeReply{.body = std::string(bytes, 'a'), .stream = has_no_length};
         });
         const auto get = [&](const char* target) {
-            return HttpClient().send(server.endpoint(),
-                                     {.target = target, .time_limit = std::chrono::minutes{1}});
+            return net::HttpClient().send(
+                http_server_of(server.endpoint()),
+                {.target = target, .time_limit = std::chrono::minutes{1}});
         };
 
         const auto whole = get("/most");
@@ -307,8 +309,8 @@ TEST(Client, StopsReadingTheRefusalOfAStreamAfterAMebibyte) {
         return FakeReply{.status = 500, .body = std::string(2U << 20, 'a')};
     });
 
-    const auto answer = HttpClient().stream(server.endpoint(), {.target = "/"},
-                                            [](std::string_view) { return true; });
+    const auto answer = net::HttpClient().stream(http_server_of(server.endpoint()), {.target = "/"},
+                                                 [](std::string_view) { return true; });
 
     ASSERT_TRUE(answer);
     EXPECT_GE(answer->body.size(), 1U << 20);

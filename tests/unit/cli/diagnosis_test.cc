@@ -96,7 +96,7 @@ TEST(Diagnosis, CountsAVoterThatTheLeaderHearsThoughWeDoNot) {
 
 TEST(Diagnosis, IsUnsureOfAVoterThatCannotBeAskedIfNobodyKnowsBetter) {
     doctor::MemberStatus asked;
-    doctor::Picture picture{
+    doctor::ClusterView picture{
         .best = &asked, .members = {{.id = 2, .voter = true}}, .out_of_reach = {2}};
     EXPECT_EQ(doctor::margin_of(picture).alive, 0U);
     EXPECT_EQ(doctor::margin_of(picture).unsure, 1U);

@@ -1,8 +1,9 @@
-#include "cli/client/http_client.h"
+#include "net/http_client.h"
 
 #include <fcntl.h>
 #include <netinet/tcp.h>
 
+#include <algorithm>
 #include <array>
 #include <boost/asio/generic/stream_protocol.hpp>
 #include <boost/asio/io_context.hpp>
@@ -15,15 +16,15 @@
 #include <optional>
 #include <utility>
 
-#include "cli/client/credentials.h"
-#include "cli/output/text.h"
+#include "net/address_rotation.h"
 #include "net/dial.h"
 #include "net/local_socket.h"
-#include "net/names.h"
-#include "net/turns.h"
+#include "net/resolver.h"
 #include "tls/stream.h"
 
-namespace gavel::cli {
+namespace gavel::net {
+
+namespace {
 
 namespace asio = boost::asio;
 namespace beast = boost::beast;
@@ -32,19 +33,16 @@ using boost::system::error_code;
 using Clock = std::chrono::steady_clock;
 using Socket = asio::generic::stream_protocol::socket;
 
-namespace {
-
 // Streamed bodies (watches and backups) have no size limit, except those of error responses.
-constexpr std::uint64_t body_max_bytes = 256ULL << 20;
 constexpr std::size_t error_body_max_bytes = 1U << 20;
-constexpr std::size_t read_bytes = 64
-                                   << 10;  // Beast reads only as much as its buffer has room for.
-// Beast's limits leave out the lines around chunks, and it keeps a line until its end has come.
+// Beast reads only as much as fits into its buffer.
+constexpr std::size_t read_bytes = 64 << 10;
+// Beast's limits exclude the lines around chunks, and it buffers a line until it is complete.
 constexpr std::size_t unparsed_bytes_max = 1U << 20;
-// What waits in the kernel leaves without a sign of progress.
+// Bytes that the kernel has buffered are sent without any sign of progress, so they are limited.
 constexpr unsigned unsent_bytes_max = 16 << 10;
 
-// Beast would reserve whatever length a server announces. Memory is to follow what has come.
+// Beast would reserve whatever length a server announces. This body grows only as data arrives.
 struct GrowingBody : http::string_body {
     struct reader : http::string_body::reader {
         using http::string_body::reader::reader;
@@ -52,11 +50,10 @@ struct GrowingBody : http::string_body {
     };
 };
 
-http::request<http::string_body> to_beast(const Endpoint& endpoint, const HttpRequest& request) {
+http::request<http::string_body> to_beast(const HttpServer& server, const HttpRequest& request) {
     http::request<http::string_body> message{http::string_to_verb(request.method), request.target,
                                              11};
-    message.set(http::field::host, endpoint.authority());
-    message.set(http::field::user_agent, "gavel/" GAVEL_VERSION);
+    message.set(http::field::host, to_string(server.address));
     for (const auto& [name, value] : request.headers) message.set(name, value);
     message.body() = request.body;
     message.prepare_payload();
@@ -67,28 +64,34 @@ template <class Message>
 HttpResponse head_of(const Message& message) {
     HttpResponse response{.status = static_cast<int>(message.result_int())};
     for (const auto& field : message) {
-        response.headers[lower(field.name_string())] = std::string(field.value());
+        std::string name(field.name_string());
+        for (char& c : name) {
+            if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+        }
+        response.headers[name] = std::string(field.value());
     }
     return response;
 }
 
-// An error may be a proxy's, but only a member can report success.
-bool is_foreign(const http::response_header<>& head) {
+bool is_success_without_revision(const http::response_header<>& head) {
     return head.result_int() < 400 && head.count("Gavel-Revision") == 0;
 }
 
-// One for all clients of the process: a keep-alive has no time to find dead addresses anew.
-net::Turns& address_turns() {
-    static net::Turns turns;
-    return turns;
+AddressRotation& shared_rotation() {
+    static AddressRotation rotation;
+    return rotation;
 }
 
-HttpFailure failure_to_dial(const net::DialFailure& failure) {
-    using Kind = net::DialFailure::Kind;
-    if (failure.kind == Kind::lookup_late) return {HttpFailure::Kind::lookup_late, failure.why};
+HttpFailure failure_to_dial(const DialFailure& failure) {
+    using Kind = DialFailure::Kind;
+    if (failure.kind == Kind::lookup_late)
+        return {HttpFailure::Kind::lookup_late, failure.why, failure.why};
     if (failure.kind == Kind::no_address)
-        return {.kind = HttpFailure::Kind::refused, .message = failure.why, .is_barred = true};
-    return {HttpFailure::Kind::refused, "cannot connect: " + failure.why};
+        return {.kind = HttpFailure::Kind::refused,
+                .message = failure.why,
+                .cause = failure.why,
+                .is_inaccessible = true};
+    return {HttpFailure::Kind::refused, "cannot connect: " + failure.why, failure.why};
 }
 
 }  // namespace
@@ -98,25 +101,29 @@ std::string_view HttpResponse::header(const std::string& lower_case_name) const 
     return found == headers.end() ? std::string_view() : std::string_view(found->second);
 }
 
-// The part that knows Beast. Each step starts one asynchronous operation and runs the loop until it
-// is done: that is what gives time limits and the interrupt to code that reads like blocking calls.
+// Keeps Beast out of the header. Each step starts one asynchronous operation and runs the event
+// loop until it completes, which gives time limits and interruption to code that blocks.
 class HttpClient::Connection {
 public:
-    explicit Connection(int interrupt_fd) {
-        // A copy, since the descriptor object closes what it is given.
-        if (interrupt_fd >= 0) interrupt_.assign(::fcntl(interrupt_fd, F_DUPFD_CLOEXEC, 0));
+    explicit Connection(const HttpOptions& options) : options_(options) {
+        if (options_.rotation == nullptr) options_.rotation = &shared_rotation();
+        // The descriptor is duplicated, because Asio closes the one that it is given.
+        if (options.interrupt_fd >= 0)
+            interrupt_.assign(::fcntl(options.interrupt_fd, F_DUPFD_CLOEXEC, 0));
     }
 
-    Result<HttpResponse, HttpFailure> send(const Endpoint& endpoint, const HttpRequest& request) {
+    Result<HttpResponse, HttpFailure> send(const HttpServer& server, const HttpRequest& request) {
         auto deadline = Clock::now() + request.time_limit;
-        if (auto failed = begin(endpoint, request, deadline)) return *std::move(failed);
+        if (auto failed = begin(server, request, deadline)) return *std::move(failed);
 
         std::optional<http::response_parser<GrowingBody>> with_head;
-        if (auto failed = read_head(with_head, body_max_bytes, deadline)) return *std::move(failed);
+        if (auto failed = read_head(with_head, options_.body_bytes_max, deadline))
+            return *std::move(failed);
         auto& parser = *with_head;
         for (std::size_t counted = 0; !parser.is_done();) {
-            // A trickle is no progress: another member may do better.
-            if (const std::size_t size = parser.get().body().size(); size >= counted + read_bytes) {
+            // A trickle does not count as progress, because another member may be faster.
+            const std::size_t size = parser.get().body().size();
+            if (options_.extends_deadline && size >= counted + read_bytes) {
                 counted = size;
                 deadline = Clock::now() + request.time_limit;
             }
@@ -133,11 +140,11 @@ public:
     }
 
     Result<HttpResponse, HttpFailure> stream(
-        const Endpoint& endpoint, const HttpRequest& request,
+        const HttpServer& server, const HttpRequest& request,
         const std::function<bool(std::string_view)>& on_piece) {
         close();
         auto deadline = Clock::now() + request.header_limit.value_or(request.time_limit);
-        if (auto failed = begin(endpoint, request, deadline)) return *std::move(failed);
+        if (auto failed = begin(server, request, deadline)) return *std::move(failed);
         std::optional<http::response_parser<http::buffer_body>> with_head;
         if (auto failed = read_head(with_head, boost::none, deadline)) return *std::move(failed);
         auto& parser = *with_head;
@@ -147,7 +154,7 @@ public:
             response.body += piece;
             return response.body.size() < error_body_max_bytes;
         };
-        if (request.on_partial && !response.header("gavel-partial").empty()) request.on_partial();
+        if (request.on_headers) request.on_headers(response);
         auto failed = response.status == 200 ? pump(parser, request.time_limit, on_piece)
                                              : pump(parser, request.time_limit, keep_error);
         close();
@@ -155,94 +162,100 @@ public:
         return response;
     }
 
-    void leave_address() {
+    void rotate_address() {
         if (!chosen_) return;
-        address_turns().put_last(*std::exchange(chosen_, std::nullopt));
+        options_.rotation->demote(*std::exchange(chosen_, std::nullopt));
         close();
     }
 
 private:
-    // Connects if need be and writes the request; progress puts the deadline off. Nothing in the
-    // result: go on.
-    std::optional<HttpFailure> begin(const Endpoint& endpoint, const HttpRequest& request,
+    bool is_connected_to(const HttpServer& server) const {
+        return connected_to_ && connected_to_->address == server.address &&
+               connected_to_->socket == server.socket &&
+               !connected_to_->load_keyring == !server.load_keyring;
+    }
+
+    // Connects if necessary and writes the request. Progress may extend `deadline`.
+    std::optional<HttpFailure> begin(const HttpServer& server, const HttpRequest& request,
                                      Clock::time_point& deadline) {
-        if (connected_to_ != endpoint) {
+        if (!is_connected_to(server)) {
             close();
             stream_.emplace(Socket(io_));
-            auto failed = endpoint.is_socket() ? connect_at(endpoint.socket)
-                                               : connect(endpoint, request, deadline);
+            auto failed = server.socket.empty() ? connect(server, request, deadline)
+                                                : connect_locally(server.socket);
             if (failed) return failed;
             buffer_.reserve(read_bytes);
-            connected_to_ = endpoint;
+            connected_to_ = server;
         }
-        auto message = to_beast(endpoint, request);
+        auto message = to_beast(server, request);
         for (http::request_serializer<http::string_body> writer(message);;) {
             const auto error = wait(deadline, [&](auto handler) {
                 http::async_write_some(*stream_, writer, std::move(handler));
             });
-            // A member refuses a body that is far too large before it has read it, and hangs up.
+            // A member rejects a far too large body without reading it, and disconnects.
             const bool hung_up =
                 error == asio::error::broken_pipe || error == asio::error::connection_reset;
             if (hung_up && request.body.size() > unsent_bytes_max) return std::nullopt;
             if (error) return fail(error, "cannot send the request");
-            if (request.body.size() > unsent_bytes_max)
+            if (options_.extends_deadline && request.body.size() > unsent_bytes_max)
                 deadline = Clock::now() + request.time_limit;
             if (writer.is_done()) return std::nullopt;
         }
     }
 
-    std::optional<HttpFailure> connect_at(const std::string& path) {
-        const auto descriptor = net::connect_at(path);
+    std::optional<HttpFailure> connect_locally(const std::string& path) {
+        const auto descriptor = connect_at(path);
         if (!descriptor) {
             return HttpFailure{.kind = HttpFailure::Kind::refused,
                                .message = "cannot connect: " + descriptor.error().message(),
-                               .is_barred = descriptor.error().value() == EACCES};
+                               .cause = descriptor.error().message(),
+                               .is_inaccessible = descriptor.error().value() == EACCES};
         }
         stream_->socket().assign({AF_UNIX, 0}, *descriptor);
         return std::nullopt;
     }
 
-    std::optional<HttpFailure> connect(const Endpoint& endpoint, const HttpRequest& request,
+    std::optional<HttpFailure> connect(const HttpServer& server, const HttpRequest& request,
                                        Clock::time_point deadline) {
-        const auto keyring = keyring_for(endpoint);
-        if (!keyring) return HttpFailure{HttpFailure::Kind::bad_file, keyring.error().text};
-        net::DialOptions options{.addresses = {endpoint.address()},
-                                 .lookup_limit = request.lookup_limit.value_or(request.time_limit),
-                                 .deadline = deadline};
+        Result<std::shared_ptr<const tls::Keyring>, ConfigError> keyring;
+        if (server.load_keyring) keyring = server.load_keyring();
+        if (!keyring) return HttpFailure{HttpFailure::Kind::bad_file, keyring.error().what};
+        DialOptions options{.addresses = {server.address},
+                            .lookup_limit = request.lookup_limit.value_or(request.time_limit),
+                            .deadline = deadline};
         options.stagger = std::min(options.stagger, request.time_limit / 4);
-        // An old address may be another cluster's by now, and no handshake would show it.
-        options.fresh_within = std::min(request.time_limit / 2, std::chrono::milliseconds(1'000));
-        // Passed over for each new lookup, a healthy member might never be asked.
-        if (!net::known_of(endpoint.address()).addresses.empty())
+        options.fresh_within = std::min(request.time_limit / 2, options_.fresh_within);
+        // If each new lookup made the caller skip it, a healthy member might never be tried.
+        if (!resolution_of(server.address).addresses.empty())
             options.lookup_limit = request.time_limit;
-        options.turns = &address_turns();
-        std::optional<net::DialResult> dialled;
+        options.rotation = options_.rotation;
+        std::optional<DialResult> dialled;
         wait(Clock::time_point::max(), [&](auto handler) {
-            dialling_ = net::dial(io_, options, [&dialled, handler](net::DialResult result) {
+            dial_ = dial(io_, options, [&dialled, handler](DialResult result) {
                 dialled.emplace(std::move(result));
                 handler(error_code());
             });
         });
         if (!dialled) return HttpFailure{HttpFailure::Kind::interrupted, "interrupted"};
         if (dialled->has_error()) return failure_to_dial(dialled->error());
-        address_turns().put_back((*dialled)->at);
-        if (!is_numeric(endpoint.address())) chosen_ = (*dialled)->at;
+        options_.rotation->restore((*dialled)->at);
+        if (!is_numeric(server.address)) chosen_ = (*dialled)->at;
         stream_->socket() = std::move((*dialled)->socket);
         error_code ignored;
         stream_->socket().set_option(asio::ip::tcp::no_delay(true), ignored);
         ::setsockopt(stream_->socket().native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT,
                      &unsent_bytes_max, sizeof unsent_bytes_max);
-        if (endpoint.is_secure) {
+        if (server.load_keyring) {
             const auto error = wait(deadline, [&](auto handler) {
-                stream_->async_shake_hands(*keyring, tls::Session::Side::dials, endpoint.host,
-                                           std::move(handler));
+                stream_->async_handshake(*keyring, tls::Session::Side::dials, server.address.host,
+                                         std::move(handler));
             });
             if (error) return fail(error, "TLS handshake failed");
         }
         return std::nullopt;
     }
 
-    // Of the final answer: a proxy may send interim ones (1xx) before it.
+    // Reads the head of the final response. A proxy may send interim responses (1xx) first.
     template <class Parser>
     std::optional<HttpFailure> read_head(std::optional<Parser>& parser,
                                          boost::optional<std::uint64_t> body_limit,
@@ -256,7 +269,8 @@ private:
             });
             if (error) return fail(error, "no response");
         } while (parser->get().result_int() < 200);
-        if (is_foreign(parser->get())) return fail_as_foreign();
+        if (options_.requires_revision && is_success_without_revision(parser->get()))
+            return fail_as_non_member();
         return std::nullopt;
     }
 
@@ -290,10 +304,10 @@ private:
             timer_.cancel();
             if (interrupt_.is_open()) interrupt_.cancel();
         };
-        // Cancelling would miss an operation that stands between two of its steps.
-        const auto break_off = [&] {
+        // The socket is closed, because cancelling would miss an operation between two steps.
+        const auto abort_step = [&] {
             finish();
-            dialling_.reset();
+            dial_.reset();
             error_code ignored;
             stream_->socket().close(ignored);
         };
@@ -305,42 +319,55 @@ private:
         timer_.async_wait([&](error_code error) {
             if (error || done) return;
             is_late = true;
-            break_off();
+            abort_step();
         });
         if (interrupt_.is_open()) {
             interrupt_.async_wait(asio::posix::descriptor_base::wait_read, [&](error_code error) {
                 if (error || done) return;
                 interrupted_ = true;
-                break_off();
+                abort_step();
             });
         }
         io_.run();
-        // A step that has just succeeded still leaves a closed socket.
+        // Even if the step succeeded at the last moment, the socket has been closed.
         if (is_late) return beast::error::timeout;
         return interrupted_ ? asio::error::operation_aborted : result;
     }
 
-    HttpFailure fail(error_code error, const std::string& what) {
+    HttpFailure fail(error_code error, const std::string& step) {
         const tls::Session* session = stream_->session();
         const bool in_handshake = !connected_to_;
         const bool is_refused = session != nullptr && (in_handshake ? !session->trouble().empty()
                                                                     : session->was_refused());
         const std::string why =
             error == beast::error::timeout ? "timed out" : stream_->describe(error);
+        const std::string cause =
+            error == http::error::end_of_stream ? stream_->describe(asio::error::eof) : why;
         close();
+
         using Kind = HttpFailure::Kind;
-        if (interrupted_) return {Kind::interrupted, "interrupted"};
-        if (is_refused) return {why == tls::speaks_no_tls ? Kind::no_tls : Kind::distrusted, why};
-        if (in_handshake) return {Kind::unshaken, what + ": " + why};
-        return {error == beast::error::timeout ? Kind::timed_out : Kind::broken, what + ": " + why};
+        const auto failure = [&](Kind kind, const std::string& message) {
+            return HttpFailure{kind, message, cause, !in_handshake};
+        };
+        if (interrupted_) return failure(Kind::interrupted, "interrupted");
+        if (is_refused)
+            return failure(why == tls::not_tls_reason ? Kind::no_tls : Kind::certificate_rejected,
+                           why);
+        if (in_handshake) return failure(Kind::handshake_failed, step + ": " + why);
+        return failure(error == beast::error::timeout ? Kind::timed_out : Kind::broken,
+                       step + ": " + why);
     }
 
-    HttpFailure fail_as_foreign() {
+    HttpFailure fail_as_non_member() {
         close();
-        return {HttpFailure::Kind::refused,
+        return {
+            .kind = HttpFailure::Kind::refused,
+            .message =
                 "not a Gavel server: the response has no Gavel-Revision header; if a proxy removed "
                 "it, the request may have been applied",
-                true, true};
+            .was_sent = true,
+            .was_answered = true,
+            .is_inaccessible = true};
     }
 
     void close() {
@@ -349,34 +376,35 @@ private:
         connected_to_.reset();
     }
 
+    HttpOptions options_;
     asio::io_context io_{1};
     asio::posix::stream_descriptor interrupt_{io_};
     asio::steady_timer timer_{io_};
     std::optional<tls::Stream<Socket>> stream_{};
-    std::shared_ptr<void> dialling_{};
-    std::optional<Address> chosen_{};  // Among the addresses of a name.
+    std::shared_ptr<void> dial_{};
+    std::optional<Address> chosen_{};  // This is the IP address in use, if the server has a name.
     beast::flat_buffer buffer_{unparsed_bytes_max};
-    std::optional<Endpoint> connected_to_{};
+    std::optional<HttpServer> connected_to_{};
     bool interrupted_ = false;
 };
 
-HttpClient::HttpClient(int interrupt_fd)
-    : connection_(std::make_unique<Connection>(interrupt_fd)) {}
+HttpClient::HttpClient(const HttpOptions& options)
+    : connection_(std::make_unique<Connection>(options)) {}
 HttpClient::~HttpClient() = default;
 HttpClient::HttpClient(HttpClient&&) noexcept = default;
 HttpClient& HttpClient::operator=(HttpClient&&) noexcept = default;
 
-void HttpClient::leave_address() { connection_->leave_address(); }
+void HttpClient::rotate_address() { connection_->rotate_address(); }
 
-Result<HttpResponse, HttpFailure> HttpClient::send(const Endpoint& endpoint,
+Result<HttpResponse, HttpFailure> HttpClient::send(const HttpServer& server,
                                                    const HttpRequest& request) {
-    return connection_->send(endpoint, request);
+    return connection_->send(server, request);
 }
 
 Result<HttpResponse, HttpFailure> HttpClient::stream(
-    const Endpoint& endpoint, const HttpRequest& request,
+    const HttpServer& server, const HttpRequest& request,
     const std::function<bool(std::string_view)>& on_piece) {
-    return connection_->stream(endpoint, request, on_piece);
+    return connection_->stream(server, request, on_piece);
 }
 
-}  // namespace gavel::cli
+}  // namespace gavel::net
