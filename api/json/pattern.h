@@ -14,6 +14,14 @@ namespace gavel::api {
 // A regular expression as JSON Schema recommends to write them: characters, classes, groups,
 // alternatives, quantifiers, ^ and $ and \b, over code points. Found in a text in one pass,
 // whatever both of them are: never more steps than the text has characters times the size.
+//
+// RE2 cannot replace this class, because a validation has a budget (Effort) and search() reports
+// the steps that it took and stops at a limit. RE2 does neither, so a search would have to be
+// charged in advance by the sizes of the program and the text. But `^[a-z0-9.-]{1,253}$` and
+// `a[ab]{1000}c` both have about 1,000 instructions there: the first is cheap on any text, and the
+// second takes several seconds for 1 MiB. Any such charge either rejects values that stored schemas
+// accept, or lets one value block an HTTP thread. The parser would stay in any case, for the
+// ECMA-262 syntax, for repetition counts above 1,000, and for the limits that count steps.
 class Pattern {
 public:
     static constexpr std::size_t text_bytes_max = 1'024;
