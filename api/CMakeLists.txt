@@ -13,11 +13,11 @@ add_custom_command(
 target_sources(gavel-api PRIVATE ${OPENAPI_CC})
 set_source_files_properties(${OPENAPI_CC} PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings)
 
-file(GLOB PAGE_FILES CONFIGURE_DEPENDS ui/*.html ui/*.css ui/*.js)
-set(PAGE_CC ${CMAKE_CURRENT_BINARY_DIR}/page_files.cc)
+file(GLOB UI_FILES CONFIGURE_DEPENDS ui/*.html ui/*.css ui/*.js)
+set(UI_CC ${CMAKE_CURRENT_BINARY_DIR}/web_ui_files.cc)
 add_custom_command(
-  OUTPUT ${PAGE_CC}
-  COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/embed_page.py ${PAGE_CC} ${PAGE_FILES}
-  DEPENDS ${PAGE_FILES} ${CMAKE_CURRENT_SOURCE_DIR}/embed_page.py
+  OUTPUT ${UI_CC}
+  COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/embed_ui.py ${UI_CC} ${UI_FILES}
+  DEPENDS ${UI_FILES} ${CMAKE_CURRENT_SOURCE_DIR}/embed_ui.py
   COMMENT "Embedding api/ui")
-target_sources(gavel-api PRIVATE ${PAGE_CC})
+target_sources(gavel-api PRIVATE ${UI_CC})

@@ -5,7 +5,7 @@
 
 namespace gavel::api {
 
-std::string plain_member_elsewhere(const core::Status& status, bool peers_need_tls) {
+std::string first_unprotected_member(const core::Status& status, bool peers_need_tls) {
     if (peers_need_tls) return {};
     for (const core::MemberView& view : status.members) {
         const auto address = parse_address(view.member.peer_address);
@@ -19,7 +19,7 @@ std::vector<Alarm> access_alarms(const statemachine::Ptr<statemachine::AccessBoo
     std::vector<Alarm> alarms;
     if (!book->is_on() || book == statemachine::closed_book()) return alarms;
     if (!book->is_narrowed()) alarms.push_back(make_alarm(AlarmCode::anonymous_unrestricted));
-    if (!plain_member_elsewhere(status, peers_need_tls).empty())
+    if (!first_unprotected_member(status, peers_need_tls).empty())
         alarms.push_back(make_alarm(AlarmCode::peer_port_unprotected));
     return alarms;
 }

@@ -7,10 +7,11 @@
 
 namespace gavel::api {
 
-// A member that other machines reach without TLS, so around access control. Empty: there is none.
-std::string plain_member_elsewhere(const core::Status& status, bool peers_need_tls);
+// Returns the name of a member whose peer port other machines can reach without TLS, which bypasses
+// access control. The result is empty if there is none.
+std::string first_unprotected_member(const core::Status& status, bool peers_need_tls);
 
-// What leaves access control open although it is on.
+// Returns the alarms for settings that leave the cluster open although access control is enabled.
 std::vector<Alarm> access_alarms(const statemachine::Ptr<statemachine::AccessBook>& book,
                                  const core::Status& status, bool peers_need_tls);
 

@@ -8,31 +8,32 @@
 
 namespace gavel::api {
 
-// Bytes that all HTTP threads together hold for their clients. What is small counts for nothing and
-// is never refused: the number of connections bounds it. What is modest may take as much again as
-// the budget, so that the largest are refused first.
+// Limits the memory that all HTTP threads together hold for their clients. The server owns it, and
+// any thread may use it. Small amounts are neither counted nor rejected, because the number of
+// connections bounds them. Medium amounts may use twice the budget, so that the largest are
+// rejected first.
 class Budget {
 public:
     static constexpr std::size_t small_bytes = 16U << 10U;
-    static constexpr std::size_t modest_bytes = 256U << 10U;
-    using Share = std::shared_ptr<void>;  // Its bytes count until the last copy goes.
+    static constexpr std::size_t medium_bytes = 256U << 10U;
+    using Share = std::shared_ptr<void>;  // Its bytes count until the last copy is destroyed.
 
     explicit Budget(std::size_t bytes_max) : max_(bytes_max) {}
 
     bool has_room_for(std::size_t bytes) const {
-        return bytes <= small_bytes || !(bytes <= modest_bytes ? is_overdrawn() : is_spent());
+        return bytes <= small_bytes || !(bytes <= medium_bytes ? is_overdrawn() : is_spent());
     }
     bool is_spent() const { return held() >= max_; }
     bool is_overdrawn() const { return held() >= 2 * max_; }
     std::size_t held() const { return *held_; }
 
-    // With or without room. Null for what is small.
+    // Counts the bytes even if they exceed the budget. It returns null for a small amount.
     Share take(std::size_t bytes) {
         if (bytes <= small_bytes) return nullptr;
         *held_ += bytes;
         return {held_.get(), [held = held_, bytes](void*) { *held -= bytes; }};
     }
-    // The text counts once, however many share it.
+    // Counts the text once, however many responses share it.
     std::shared_ptr<const std::string> hold(std::string text) {
         Share share = take(text.size());
         const auto both =

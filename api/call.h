@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "api/access/pass.h"
+#include "api/access/auth_context.h"
 #include "api/budget.h"
 #include "api/http.h"
 #include "api/options.h"
@@ -20,11 +20,11 @@ namespace gavel::api {
 class SchemaBook;
 class WatchHub;
 class Metrics;
-class Ledger;
-class SecondLook;
+class RateLimiter;
+class AuthRefresh;
 namespace consul {
 class Agent;
-class Turns;
+class LargeReadLimiter;
 }  // namespace consul
 
 using Task = std::function<void()>;
@@ -62,10 +62,10 @@ struct Services {
     const ServerOptions& options;
     SchemaBook& schemas;
     Budget& answers;
-    Ledger& ledger;
-    SecondLook& second_look;
+    RateLimiter& rate_limiter;
+    AuthRefresh& auth_refresh;
     consul::Agent& agent;
-    consul::Turns& turns;
+    consul::LargeReadLimiter& large_reads;
 };
 
 // One request on its way to its answer. Kept alive by whoever owes the answer; touched on its HTTP
@@ -116,7 +116,7 @@ public:
     std::shared_ptr<void> watching{};
     bool asks_to_wait{};        // Its time then says nothing about the member.
     bool has_unnamed_events{};  // Of a watch: the data of each event names its kind.
-    Pass pass{};
+    AuthContext auth{};
     bool is_of_a_stranger{};  // A probe that lacks the TLS or the certificate that others need.
     bool speaks_consul{};     // By the listener that it came to.
     std::size_t route{};      // For route_at(); routes().size() for none.

@@ -62,20 +62,6 @@ std::optional<milliseconds> parse_duration(std::string_view text) {
     return duration->value;
 }
 
-std::string format_duration(milliseconds duration) {
-    const auto ms = duration.count();
-    if (ms == 0) return "0s";
-    if (ms > -1'000 && ms < 1'000) return std::to_string(ms) + "ms";
-    std::string text = std::to_string(ms / 1'000);
-    if (auto rest = (ms < 0 ? -ms : ms) % 1'000; rest != 0) {
-        text += '.';
-        unsigned width = 3;
-        for (; rest % 10 == 0; rest /= 10) --width;
-        append_padded(text, rest, width);
-    }
-    return text + 's';
-}
-
 std::string format_time(std::int64_t ms) {
     const auto at = calendar(ms);
     std::string text;

@@ -6,13 +6,14 @@
 #include <string>
 #include <string_view>
 
+#include "base/duration.h"
+
 namespace gavel::api {
 
 // "250ms", "1.5s", "1m30s": numbers with at most three decimals, each with its unit. None: not a
 // duration, finer than a millisecond, or more than 1000 hours.
 std::optional<std::chrono::milliseconds> parse_duration(std::string_view text);
-// "250ms" below a second, else "15s" or "12.345s".
-std::string format_duration(std::chrono::milliseconds duration);
+using gavel::format_duration;
 
 // RFC 3339 in UTC with milliseconds: 2026-01-31T12:00:00.000Z. `ms` counts from 1970.
 std::string format_time(std::int64_t ms);

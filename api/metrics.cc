@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "alarms/catalogue.h"
-#include "api/access/ledger.h"
-#include "api/process_use.h"
+#include "api/access/rate_limiter.h"
+#include "api/process_stats.h"
 #include "api/resources/resources.h"
 #include "api/router.h"
 
@@ -255,7 +255,7 @@ void write_durations(Samples& samples, const Metrics& metrics) {
 
 // By the names that Prometheus's client libraries give them.
 void write_process(Samples& samples) {
-    const auto process = use_of_this_process();
+    const auto process = read_process_stats();
     if (!process) return;
     samples.head("process_cpu_seconds_total", "counter",
                  "Total user and system CPU time used by the process, in seconds.");
@@ -319,16 +319,16 @@ void write_http(Samples& samples, const Call& call) {
 }
 
 void write_access(Samples& samples, const Call& call) {
-    if (!call.pass.is_judged) return;
-    const Ledger& ledger = call.services.ledger;
+    if (!call.auth.is_enforced) return;
+    const RateLimiter& rate_limiter = call.services.rate_limiter;
     samples.one("gavel_access_refusals_total", "counter",
                 "Number of requests denied because of invalid credentials, missing permissions or "
                 "an identity's limits. Present only when access control is enabled.",
-                ledger.refusals);
+                rate_limiter.refusals);
     samples.one("gavel_access_anonymous_requests_total", "counter",
                 "Number of requests served without an identity, excluding health probes. Present "
                 "only when access control is enabled.",
-                ledger.anonymous_requests);
+                rate_limiter.anonymous_requests);
 }
 
 void write_tls(Samples& samples, const Call& call) {
@@ -357,7 +357,7 @@ void write_tls(Samples& samples, const Call& call) {
         "1 if a certificate in a file is close enough to expiry to raise an alarm, otherwise 0, by "
         "the option that names the file. Present only when TLS is configured.");
     for (const auto& ending : endings)
-        samples.sample(due, "option=\"" + ending.option + '"', ending.is_near ? "1" : "0");
+        samples.sample(due, "option=\"" + ending.option + '"', ending.is_expiring ? "1" : "0");
 }
 
 }  // namespace

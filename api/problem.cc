@@ -2,11 +2,13 @@
 
 #include <array>
 
-#include "api/access/words.h"
+#include "api/access/permission_names.h"
 #include "api/json/json.h"
 #include "api/numbers.h"
 #include "base/complete.h"
 #include "base/invariant.h"
+#include "core/membership/refusals.h"
+#include "statemachine/access/book.h"
 #include "statemachine/limits.h"
 #include "tls/token.h"
 
@@ -221,45 +223,13 @@ std::string why_not(const statemachine::NotHolder& outcome) {
     return "session " + session_id(outcome.holder) + " holds the lock";
 }
 
-std::string why(const statemachine::MembersRefused& outcome) {
-    using Reason = statemachine::MembersRefused::Reason;
-    const std::string member = "member " + std::to_string(outcome.member);
-    switch (outcome.reason) {
-        case Reason::no_such_member:
-            return "there is no " + member;
-        case Reason::name_taken:
-            return member + " already has this name";
-        case Reason::address_taken:
-            return member + " already has this peer address";
-        case Reason::registered_otherwise:
-            return "this data directory is registered as " + member +
-                   " with a different name or peer address; start it with the registered values, "
-                   "or remove " +
-                   member + " and use an empty data directory";
-        case Reason::no_voter_left:
-            return "the cluster would have no voters";
-        case Reason::too_many_voters:
-            return "the cluster would exceed the maximum number of voters";
-        case Reason::too_many_members:
-            return "the cluster would exceed the maximum number of members";
-        case Reason::too_many_pending:
-            return "too many membership changes are pending; wait until they take effect";
-        case Reason::old_program:
-            return "the joining member does not support the cluster's format level; join with a "
-                   "newer version of gaveld";
-        case Reason::ids_used_up:
-            break;
-    }
-    return "all member IDs have been used";
-}
-
 Problem refused(const statemachine::MembersRefused& outcome) {
     static_assert(fields_of<statemachine::MembersRefused> == 2);
     if (outcome.reason == statemachine::MembersRefused::Reason::no_such_member) {
-        return {Code::member_not_found, why(outcome)};
+        return {Code::member_not_found, core::explain(outcome)};
     }
-    return {Code::members_refused, why(outcome),
-            ",\"reason\":\"" + std::string(slug(outcome.reason)) + '"'};
+    return {Code::members_refused, core::explain(outcome),
+            ",\"reason\":\"" + std::string(core::reason_code(outcome.reason)) + '"'};
 }
 
 Problem refused(const statemachine::RollBackRefused& outcome) {
@@ -392,6 +362,38 @@ Problem exceeded(const statemachine::QuotaExceeded& outcome) {
             ",\"quota\":" + quota.take()};
 }
 
+// Returns the slug of the reason and a message.
+std::pair<std::string_view, std::string> describe_denial(const statemachine::Denied& denied,
+                                                   const std::string& principal) {
+    using Why = statemachine::Denied::Why;
+    switch (denied.why) {
+        case Why::no_right:
+            return {"no-right", principal + " lacks the permission " + describe_missing_right(denied)};
+        case Why::no_sessions:
+            return {"no-sessions",
+                    principal +
+                        " is not allowed to use sessions, which requires the acquire permission on "
+                        "a lock or the write permission on a key"};
+        case Why::not_owner:
+            return {"not-owner", "the session belongs to an identity other than " + principal};
+        case Why::not_at_socket:
+            return {"not-at-socket",
+                    "access control can be enabled only over a member's Unix socket, as root or as "
+                    "the user that runs gaveld. Start gaveld with --socket PATH, then use "
+                    "--endpoint unix:PATH"};
+        case Why::not_invited:
+            return {"not-invited",
+                    "the join token was issued for a different member name, or another data "
+                    "directory has already used it"};
+        case Why::not_operator:
+        case Why::unproved:
+            break;
+    }
+    return {
+        "not-operator",
+        principal + " is not an administrator; this request requires a policy with \"operator\": true"};
+}
+
 }  // namespace
 
 std::span<const ProblemKind> problem_kinds() { return kinds; }
@@ -406,33 +408,6 @@ Problem compacted(std::string_view key, statemachine::Revision oldest) {
     return {Code::compacted,
             what + " is available only from revision " + std::to_string(oldest) + " onwards",
             ',' + members.substr(1)};
-}
-
-std::string_view slug(statemachine::MembersRefused::Reason reason) {
-    using Reason = statemachine::MembersRefused::Reason;
-    switch (reason) {
-        case Reason::no_such_member:
-            return "no-such-member";
-        case Reason::name_taken:
-            return "name-taken";
-        case Reason::address_taken:
-            return "address-taken";
-        case Reason::registered_otherwise:
-            return "registered-otherwise";
-        case Reason::no_voter_left:
-            return "no-voter-left";
-        case Reason::too_many_voters:
-            return "too-many-voters";
-        case Reason::too_many_members:
-            return "too-many-members";
-        case Reason::too_many_pending:
-            return "too-many-pending";
-        case Reason::old_program:
-            return "old-program";
-        case Reason::ids_used_up:
-            break;
-    }
-    return "ids-used-up";
 }
 
 Response json_response(unsigned status, std::string body) {
@@ -458,7 +433,7 @@ Response to_response(const Problem& problem, std::string_view request_id) {
     if (kind.status == 503 || kind.status == 429) response.add("Retry-After", "1");
     response.fields += problem.fields;
     // A problem may quote any part of its request.
-    response.body = tls::without_secrets(json.take() + problem.members + '}');
+    response.body = tls::redact_secrets(json.take() + problem.members + '}');
     return response;
 }
 
@@ -565,8 +540,7 @@ Problem to_problem(const statemachine::Outcome& outcome) {
                    [](const EpochMismatch& no) {
                        static_assert(fields_of<EpochMismatch> == 1);
                        return Problem{Code::epoch_mismatch,
-                                      "the membership changed concurrently; the latest epoch is " +
-                                          std::to_string(no.present),
+                                      core::explain(no),
                                       ",\"epoch\":" + std::to_string(no.present)};
                    },
                    [](const MembersRefused& no) { return refused(no); },
@@ -582,6 +556,73 @@ Problem to_problem(const statemachine::Outcome& outcome) {
                    },
                    unexpected},
         outcome);
+}
+
+Problem problem_of(const statemachine::Denied& denied, std::string_view identity) {
+    static_assert(fields_of<statemachine::Denied> == 5);
+    using Why = statemachine::Denied::Why;
+    if (denied.why == Why::unproved) {
+        return {
+            .code = ProblemCode::unauthenticated,
+            .detail = "the access token is invalid or has expired, or the credential was revoked",
+            .fields = "WWW-Authenticate: Bearer realm=\"gavel\", error=\"invalid_token\"\r\n"};
+    }
+    auto [reason, detail] =
+        describe_denial(denied, identity.empty() ? "the caller" : std::string(identity));
+    if (identity == statemachine::anonymous_name && denied.why != Why::not_at_socket) {
+        detail += "; the request had no access token or certificate that belongs to an identity";
+    }
+    JsonWriter json;
+    json.text("reason", reason);
+    if (!identity.empty()) json.text("identity", identity);
+    if (denied.why == Why::no_right) {
+        json.key("missing").open('{').text("realm", name_of(denied.realm)).key("verbs").open('[');
+        for (const auto name : names_of(denied.verbs)) json.text(name);
+        json.close(']').text(denied.is_prefix ? "prefix" : "name", denied.name).close('}');
+    }
+    return {ProblemCode::forbidden, std::move(detail), ',' + json.take()};
+}
+
+Problem problem_of(const statemachine::AccessRefused& refused) {
+    static_assert(fields_of<statemachine::AccessRefused> == 2);
+    using Reason = statemachine::AccessRefused::Reason;
+    const auto refusal_with = [](std::string_view reason, std::string detail) {
+        return Problem{ProblemCode::access_refused, std::move(detail),
+                       R"(,"reason":")" + std::string(reason) + '"'};
+    };
+    const std::string& name = refused.name;
+    switch (refused.reason) {
+        case Reason::off:
+            return refusal_with(
+                "off", "access control is disabled; run 'gavel access enable' on a member's host");
+        case Reason::no_such_policy:
+            return {ProblemCode::policy_not_found, "no such policy: " + name};
+        case Reason::no_such_identity:
+            return {ProblemCode::identity_not_found, "no such identity: " + name};
+        case Reason::no_such_token:
+            return {ProblemCode::token_not_found, "no access token has this ID"};
+        case Reason::policy_in_use:
+            return refusal_with("policy-in-use", "the policy is in use by the identity " + name +
+                                                "; remove it from that identity first");
+        case Reason::certificate_taken:
+            return refusal_with("certificate-taken",
+                           "the certificate is already assigned to the identity " + name + "");
+        case Reason::token_taken:
+            return refusal_with("token-taken",
+                           "the generated token ID is already in use; retry the request");
+        case Reason::built_in:
+            return refusal_with("built-in",
+                           name == statemachine::anonymous_name
+                               ? "the built-in identity 'anonymous' cannot be deleted, have access "
+                                 "tokens or certificates, or be an administrator"
+                               : "the name 'socket' is reserved for administrators who connect "
+                                 "over the Unix socket");
+        case Reason::last_operator:
+            break;
+    }
+    return refusal_with("last-operator",
+                   "this change would leave no administrator with a certificate or a non-expiring "
+                   "access token; create one first");
 }
 
 }  // namespace gavel::api

@@ -122,12 +122,12 @@ Response to_response(const Problem& problem, std::string_view request_id);
 Problem to_problem(const core::Failure& failure, bool has_idempotency_key);
 // Of an outcome that is not what the request hoped for. Never called with a success.
 Problem to_problem(const statemachine::Outcome& outcome);
+// `identity` may be empty.
+Problem problem_of(const statemachine::Denied& denied, std::string_view identity);
+Problem problem_of(const statemachine::AccessRefused& refused);
 
 // What a key was, or any (empty), is not known before that revision any more.
 Problem compacted(std::string_view key, statemachine::Revision oldest);
-
-// "name-taken" and the like; stable.
-std::string_view slug(statemachine::MembersRefused::Reason reason);
 
 Response json_response(unsigned status, std::string body);
 

@@ -4,11 +4,10 @@
 #include <array>
 #include <optional>
 
-#include "api/access/gate.h"
-#include "api/conditions.h"
-#include "api/consul/handlers.h"
+#include "api/access/authorisation.h"
 #include "api/consul/routes.h"
 #include "api/names.h"
+#include "api/preconditions.h"
 #include "api/resources/resources.h"
 #include "api/server/door.h"
 
@@ -87,8 +86,16 @@ constexpr std::array table{
           writes_key,
           conditional},
     Route{put, "/v1/locks/", Capture::rest, "", "name", acquire, {}, true, acquire_lock, acquires},
-    Route{
-        remove, "/v1/locks/", Capture::rest, "", "name", release, {}, false, release_lock, lets_go},
+    Route{remove,
+          "/v1/locks/",
+          Capture::rest,
+          "",
+          "name",
+          release,
+          {},
+          false,
+          release_lock,
+          releases},
     Route{
         get, "/v1/locks/", Capture::rest, "", "name", explain, {}, false, explain_lock, any_caller},
     Route{remove,
@@ -122,7 +129,7 @@ constexpr std::array table{
           {},
           false,
           keep_session_alive,
-          lets_go},
+          releases},
     Route{post, "/v1/sessions", Capture::none, "", "", {}, {}, true, open_session, uses_sessions},
     Route{get, "/v1/sessions", Capture::none, "", "", pages, {}, false, list_sessions, any_caller},
     Route{get,
@@ -135,10 +142,19 @@ constexpr std::array table{
           false,
           get_session,
           any_caller},
-    Route{remove, "/v1/sessions/", Capture::segment, "", "id", {}, {}, false, end_session, lets_go},
-    // A page that closes can send only a POST.
     Route{
-        post, "/v1/sessions/", Capture::segment, "/end", "id", {}, {}, false, end_session, lets_go},
+        remove, "/v1/sessions/", Capture::segment, "", "id", {}, {}, false, end_session, releases},
+    // A page that closes can send only a POST.
+    Route{post,
+          "/v1/sessions/",
+          Capture::segment,
+          "/end",
+          "id",
+          {},
+          {},
+          false,
+          end_session,
+          releases},
     Route{get, "/v1/locks", Capture::none, "", "", locks_list, {}, false, list_locks, any_caller},
     Route{post, "/v1/locks", Capture::none, "", "", {}, {}, true, acquire_locks, any_caller},
     Route{get, "/v1/config", Capture::none, "", "", keys_list, {}, false, list_keys, any_caller},
@@ -225,9 +241,17 @@ constexpr std::array table{
           false,
           demote_member,
           writes_members},
-    Route{
-        post, "/v1/leader", Capture::none, "", "", forced, {}, true, hand_leadership_over, steers},
-    Route{post, "/v1/upgrade", Capture::none, "", "", trials, {}, false, upgrade, steers},
+    Route{post,
+          "/v1/leader",
+          Capture::none,
+          "",
+          "",
+          forced,
+          {},
+          true,
+          hand_leadership_over,
+          controls_cluster},
+    Route{post, "/v1/upgrade", Capture::none, "", "", trials, {}, false, upgrade, controls_cluster},
     Route{get, "/v1/backup", Capture::none, "", "", reads, {}, false, get_backup, backs_up},
     Route{get, "/v1/schemas", Capture::none, "", "", reads, {}, false, list_schemas, reads_schemas},
     Route{get,
@@ -359,13 +383,31 @@ constexpr std::array table{
           writes_members},
     Route{get, "/v1/status", Capture::none, "", "", {}, {}, false, get_status, reads_members},
     Route{get, "/v1/health", Capture::none, "", "", {}, {}, false, get_health, reads_members},
-    Route{get, "/livez", Capture::none, "", "", probes, {}, false, get_livez, anybody},
-    Route{get, "/readyz", Capture::none, "", "", probes, {}, false, get_readyz, anybody},
+    Route{get, "/livez", Capture::none, "", "", probes, {}, false, get_livez, public_access},
+    Route{get, "/readyz", Capture::none, "", "", probes, {}, false, get_readyz, public_access},
     Route{get, "/metrics", Capture::none, "", "", {}, {}, false, get_metrics, reads_members},
-    Route{get, "/openapi.yaml", Capture::none, "", "", {}, {}, false, get_openapi_yaml, anybody},
-    Route{get, "/openapi.json", Capture::none, "", "", {}, {}, false, get_openapi_json, anybody},
-    Route{get, "/", Capture::none, "", "", {}, {}, false, get_page, anybody},
-    Route{get, "/page/", Capture::segment, "", "file", {}, {}, false, get_page_file, anybody},
+    Route{get,
+          "/openapi.yaml",
+          Capture::none,
+          "",
+          "",
+          {},
+          {},
+          false,
+          get_openapi_yaml,
+          public_access},
+    Route{get,
+          "/openapi.json",
+          Capture::none,
+          "",
+          "",
+          {},
+          {},
+          false,
+          get_openapi_json,
+          public_access},
+    Route{get, "/", Capture::none, "", "", {}, {}, false, get_page, public_access},
+    Route{get, "/page/", Capture::segment, "", "file", {}, {}, false, get_page_file, public_access},
 };
 
 // The captured part of `path`, still encoded; empty for a route without one. None: no match.
@@ -460,15 +502,10 @@ std::optional<Problem> prepare(Call& call, const Route& route, std::string_view 
                        .detail = "Content-Encoding is not supported; send the body uncompressed",
                        .fields = "Accept-Encoding: identity\r\n"};
     }
-    return refuse_conditions(call, route);
+    return reject_unsupported_preconditions(call, route);
 }
 
 }  // namespace
-
-std::string Route::template_text() const {
-    if (capture == Capture::none) return std::string(path);
-    return std::string(path) + '{' + std::string(called) + '}' + std::string(tail);
-}
 
 std::span<const Route> routes() { return table; }
 
@@ -480,24 +517,21 @@ const Route* route_at(std::size_t number) {
 
 std::size_t count_of_all_routes() { return table.size() + consul::routes().size(); }
 
-bool renews(const Route& route) {
-    return route.handle == keep_session_alive || route.handle == consul::renew_session;
-}
-
 void dispatch(const CallPtr& call) {
     const auto method = call->request.method == Method::head ? Method::get : call->request.method;
     const auto path = call->request.path();
     call->route = table.size();
-    if (call->speaks_consul) return consul::dispatch(call);
+    if (call->speaks_consul) return consul::dispatch(call, table.size() + 1);
     for (std::size_t i = 0; i < table.size(); ++i) {
         if (table[i].method != method) continue;
         const auto captured = match(table[i], path);
         if (!captured) continue;
         call->route = i;
+        call->auth.route = &table[i];
         if (const auto problem = prepare(*call, table[i], *captured)) {
             return respond(call, *problem);
         }
-        return admit(call, table[i]);
+        return admit_request(call, table[i], handle);
     }
     refuse_path(call);
 }

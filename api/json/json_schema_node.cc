@@ -3,14 +3,14 @@
 namespace gavel::api {
 namespace {
 
-// What a thing has allocated, beside its own size.
-class Heap {
+// Adds up the heap memory that an object owns, without the object's own size.
+class HeapSize {
 public:
     using Node = JsonSchema::Node;
 
-    template <class... Things>
-    static std::size_t of_all(const Things&... things) {
-        return (of(things) + ...);
+    template <class... Ts>
+    static std::size_t of_all(const Ts&... objects) {
+        return (of(objects) + ...);
     }
 
 private:
@@ -33,23 +33,23 @@ private:
         return of_all(rules.all_of, rules.any_of, rules.exactly_one_of, rules.schema_with);
     }
 
-    template <class Thing>
-    static std::size_t of(const std::optional<Thing>& thing) {
-        return thing ? of(*thing) : 0;
+    template <class T>
+    static std::size_t of(const std::optional<T>& object) {
+        return object ? of(*object) : 0;
     }
-    template <class Thing>
-    static std::size_t of(const std::unique_ptr<Thing>& thing) {
-        return thing ? sizeof(Thing) + of(*thing) : 0;
+    template <class T>
+    static std::size_t of(const std::unique_ptr<T>& object) {
+        return object ? sizeof(T) + of(*object) : 0;
     }
     template <class First, class Second>
     static std::size_t of(const std::pair<First, Second>& pair) {
         return of_all(pair.first, pair.second);
     }
-    template <class Thing>
-    static std::size_t of(const std::vector<Thing>& things) {
+    template <class T>
+    static std::size_t of(const std::vector<T>& objects) {
         // NOLINTNEXTLINE(bugprone-sizeof-expression): some lists do hold pointers.
-        std::size_t bytes = things.capacity() * sizeof(Thing);
-        for (const auto& thing : things) bytes += of(thing);
+        std::size_t bytes = objects.capacity() * sizeof(T);
+        for (const auto& object : objects) bytes += of(object);
         return bytes;
     }
 };
@@ -71,7 +71,7 @@ std::vector<JsonSchema::Node::To> JsonSchema::Node::in_place() const {
 }
 
 std::size_t JsonSchema::Node::bytes() const {
-    return sizeof(Node) + Heap::of_all(listed, of_number, of_text, of_array, of_object, others);
+    return sizeof(Node) + HeapSize::of_all(listed, of_number, of_text, of_array, of_object, others);
 }
 
 }  // namespace gavel::api

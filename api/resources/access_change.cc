@@ -4,12 +4,13 @@
 
 #include "api/etag.h"
 #include "api/resources/resources.h"
+#include "api/write/write.h"
 #include "base/complete.h"
 
 namespace gavel::api {
 namespace {
 
-Response access_changed(const Call& call, const core::Executed& executed) {
+Response access_change_response(const Call& call, const core::Executed& executed) {
     static_assert(fields_of<statemachine::AccessChanged> == 3);
     if (const auto* failed = std::get_if<statemachine::PreconditionFailed>(&executed.outcome)) {
         Problem problem = to_problem(executed.outcome);
@@ -36,7 +37,7 @@ void change_access(const CallPtr& call, statemachine::AccessChange change) {
         parse_precondition(call->request.header("if-match"), call->request.header("if-none-match"));
     if (!condition) return respond(call, {ProblemCode::bad_header, condition.error().why});
     execute(call, statemachine::ChangeAccess{std::move(change), *std::move(condition), *now},
-            access_changed);
+            access_change_response);
 }
 
 }  // namespace gavel::api

@@ -5,7 +5,8 @@
 
 namespace gavel::api {
 
-// Sets or removes what the call's path names, on its conditions and with its `now`, and answers.
+// Applies the change to the object that the call's path names, with the call's preconditions and
+// its parameter `now`, and responds.
 void change_access(const CallPtr& call, statemachine::AccessChange change);
 
 }  // namespace gavel::api

@@ -1,6 +1,7 @@
 #include <utility>
 
 #include <ctime>
+#include "api/access/authorisation.h"
 #include "api/metrics.h"
 #include "api/resources/resources.h"
 
@@ -56,7 +57,7 @@ private:
         if (backup_ == nullptr) return;
         if (piece.bytes != nullptr && !std::exchange(has_begun_, true)) begin_stream();
         // What is missing at the end is how the client knows.
-        if (piece.bytes == nullptr || objection_now(*call_) || !call_->write_stream(piece.bytes))
+        if (piece.bytes == nullptr || recheck_access(*call_) || !call_->write_stream(piece.bytes))
             end();
         was_last_ = piece.last;
     }

@@ -9,6 +9,7 @@
 #include "api/resources/key_response.h"
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
+#include "api/write/write.h"
 #include "base/complete.h"
 #include "base/joined.h"
 #include "statemachine/access/needs.h"
@@ -204,7 +205,7 @@ struct KeyAsked {
 
 void get_past_key(const CallPtr& call, const core::ReadOptions& options, KeyConditions conditions,
                   Revision revision) {
-    call->pass.needs.push_back(
+    call->auth.needs.push_back(
         need_of_history(call->name, statemachine::Need::Kind::name, revision));
     read(
         call, options,

@@ -1,4 +1,4 @@
-// One level of the tree of keys: GET /v1/config?delimiter=/
+// This handler lists one level of the key tree, for GET /v1/config?delimiter=/.
 
 #include <algorithm>
 #include <optional>
@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/access/authorisation.h"
 #include "api/resources/key_response.h"
 #include "api/resources/resources.h"
 
@@ -16,39 +17,39 @@ using statemachine::KeyValue;
 using statemachine::Machine;
 using statemachine::Ptr;
 
-// To count a folder's keys takes up to some thousand steps on the core thread.
-constexpr std::size_t folders_of_a_page_max = 256;
+// Counting a folder's keys takes up to a few thousand steps on the core thread.
+constexpr std::size_t folders_per_page_max = 256;
 
-struct Child {
-    Ptr<KeyValue> value{};  // Null: it is a folder.
+struct FolderEntry {
+    Ptr<KeyValue> value{};  // It is null for a folder.
     std::string folder{};
-    std::optional<std::size_t> keys{};  // None: the caller may not read all of them.
+    std::optional<std::size_t> keys{};  // It is empty unless the caller may read them all.
 
-    // As a cursor has it: a name, and of a folder one within it.
-    std::string place() const { return value != nullptr ? value->key : folder + '~'; }
+    // A cursor contains the name of a key, or a name inside a folder.
+    std::string cursor_position() const { return value != nullptr ? value->key : folder + '~'; }
 };
 
-struct Children {
-    std::vector<Child> all{};
+struct FolderListing {
+    std::vector<FolderEntry> all{};
     bool more{};
     bool keys_only{};
     bool is_partial{};
 
     std::size_t bytes() const {
         std::size_t sum = all.size() * item_bytes;
-        for (const Child& child : all) sum += keys_only ? 0 : bytes_to_tell(child.value);
+        for (const FolderEntry& entry : all) sum += keys_only ? 0 : bytes_to_tell(entry.value);
         return sum;
     }
 };
 
-// Empty: the key stands right below the prefix.
+// Returns an empty text if the key is directly below the prefix.
 std::string folder_of(const std::string& key, std::string_view prefix) {
     const auto slash = key.find('/', prefix.size());
     return slash == std::string::npos ? std::string() : key.substr(0, slash + 1);
 }
 
-// No byte of UTF-8 is 0xff, so all names of the folder stand before it.
-std::string behind_child(const std::string& name, std::string_view prefix) {
+// UTF-8 never contains the byte 0xff, so all names in the folder sort before the result.
+std::string position_after(const std::string& name, std::string_view prefix) {
     const std::string folder = folder_of(name, prefix);
     return folder.empty() ? name : folder + '\xff';
 }
@@ -60,49 +61,50 @@ Ptr<KeyValue> first_key_in(const Machine& state, const statemachine::NameRange& 
     return found.empty() ? nullptr : found.front();
 }
 
-Children take_children(const Machine& state, const statemachine::Rights& rights,
-                       const std::string& prefix, const Page& page) {
+FolderListing read_folder(const Machine& state, const statemachine::Rights& rights,
+                          const std::string& prefix, const Page& page) {
     constexpr auto config = statemachine::Realm::config;
     constexpr statemachine::Verbs read = statemachine::verb::read;
-    Children children{.is_partial = !rights.allows_all(config, read, prefix)};
-    std::string after = behind_child(page.after, prefix);
+    FolderListing listing{.is_partial = !rights.allows_all(config, read, prefix)};
+    std::string after = position_after(page.after, prefix);
     std::size_t folders = 0;
     for (const auto& range : rights.scope(config, read, prefix)) {
         while (const auto next = first_key_in(state, range, after)) {
-            children.more = children.all.size() == page.limit || folders == folders_of_a_page_max;
-            if (children.more) return children;
-            Child& child = children.all.emplace_back(Child{.folder = folder_of(next->key, prefix)});
-            after = behind_child(next->key, prefix);
-            if (child.folder.empty()) {
-                child.value = next;
+            listing.more = listing.all.size() == page.limit || folders == folders_per_page_max;
+            if (listing.more) return listing;
+            FolderEntry& entry =
+                listing.all.emplace_back(FolderEntry{.folder = folder_of(next->key, prefix)});
+            after = position_after(next->key, prefix);
+            if (entry.folder.empty()) {
+                entry.value = next;
                 continue;
             }
             ++folders;
-            if (rights.allows_all(config, read, child.folder))
-                child.keys = state.key_count(child.folder);
+            if (rights.allows_all(config, read, entry.folder))
+                entry.keys = state.key_count(entry.folder);
         }
     }
-    return children;
+    return listing;
 }
 
-Response children_listed(const Call& call, const Children& children) {
+Response folder_response(const Call& call, const FolderListing& listing) {
     JsonWriter json;
     json.open('{').number("revision", call.revision).key("items").open('[');
     std::size_t count = 0;
-    for (; count < children.all.size() && json.size() < page_bytes_max; ++count) {
-        if (const auto& value = children.all[count].value)
-            write_listed_item(json, *value, values_for(call.parameters, children.keys_only));
+    for (; count < listing.all.size() && json.size() < page_bytes_max; ++count) {
+        if (const auto& value = listing.all[count].value)
+            write_listed_item(json, *value, values_for(call.parameters, listing.keys_only));
     }
     json.close(']').key("folders").open('[');
-    for (const Child& child : std::span(children.all).first(count)) {
-        if (child.value != nullptr) continue;
-        json.open('{').text("prefix", child.folder);
-        if (child.keys) json.number("keys", *child.keys);
+    for (const FolderEntry& entry : std::span(listing.all).first(count)) {
+        if (entry.value != nullptr) continue;
+        json.open('{').text("prefix", entry.folder);
+        if (entry.keys) json.number("keys", *entry.keys);
         json.close('}');
     }
-    const bool more = children.more || count < children.all.size();
-    const std::string last = more ? place_of_name(children.all[count - 1].place()) : "";
-    return partial_if(children.is_partial, end_page(json, call, last));
+    const bool more = listing.more || count < listing.all.size();
+    const std::string last = more ? place_of_name(listing.all[count - 1].cursor_position()) : "";
+    return mark_partial_if(listing.is_partial, end_page(json, call, last));
 }
 
 }  // namespace
@@ -121,17 +123,17 @@ void list_folder(const CallPtr& call) {
     const auto list = [prefix = *prefix, page = *page,
                        keys_only = *keys_only](const CallPtr& allowed) {
         const auto take = [=](const Machine& state) {
-            Children children =
-                take_children(state, *rights_in(state, allowed->pass), prefix, page);
-            children.keys_only = keys_only;
-            return children;
+            FolderListing listing =
+                read_folder(state, *rights_in(state, allowed->auth), prefix, page);
+            listing.keys_only = keys_only;
+            return listing;
         };
-        read(allowed, take, children_listed);
+        read(allowed, take, folder_response);
     };
-    require(call,
-            {{statemachine::Need::Kind::some, statemachine::Realm::config, statemachine::verb::read,
-              *prefix}},
-            list);
+    require_rights(call,
+                   {{statemachine::Need::Kind::some, statemachine::Realm::config,
+                     statemachine::verb::read, *prefix}},
+                   list);
 }
 
 }  // namespace gavel::api

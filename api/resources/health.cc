@@ -1,4 +1,4 @@
-// How the cluster is, in the words of `gavel doctor`, as far as one member can tell.
+// This handler reports the findings of `gavel doctor`, as far as one member can see them.
 
 #include "api/resources/health.h"
 
@@ -10,7 +10,7 @@
 #include "alarms/queries.h"
 #include "api/durations.h"
 #include "api/resources/resources.h"
-#include "doctor/examination.h"
+#include "doctor/health_check.h"
 
 namespace gavel::api {
 namespace {
@@ -25,7 +25,8 @@ bool will_vote(const core::Status& status, statemachine::MemberNumber id) {
     return member != members.end() && member->wants_vote;
 }
 
-// The others' reports are older than this member's slot, so a member that keeps up has no lag.
+// The other members' reports are older than this member's slot, so a member that keeps up has no
+// lag.
 std::uint64_t own_lag(const core::Status& status) {
     std::uint64_t furthest = status.applied;
     for (const core::MemberView& view : status.members)
@@ -33,7 +34,7 @@ std::uint64_t own_lag(const core::Status& status) {
     return furthest - status.applied;
 }
 
-KnownMember as_known(const core::MemberView& view, const core::Status& status) {
+KnownMember known_member_from(const core::MemberView& view, const core::Status& status) {
     const bool is_own = view.member.id == status.member_id;
     return {.id = view.member.id,
             .name = view.member.name,
@@ -45,7 +46,7 @@ KnownMember as_known(const core::MemberView& view, const core::Status& status) {
             .is_connected = view.is_connected};
 }
 
-MemberStatus account_of(const core::MemberView& view, const core::Condition& condition) {
+MemberStatus member_status_from(const core::MemberView& view, const core::Condition& condition) {
     return {.id = view.member.id,
             .name = view.member.name,
             .leader = condition.leader_id,
@@ -63,7 +64,7 @@ MemberStatus account_of(const core::MemberView& view, const core::Condition& con
             .url = view.client_address};
 }
 
-MemberStatus own_account(const Call& call, const core::Status& status) {
+MemberStatus own_member_status(const Call& call, const core::Status& status) {
     const auto own = std::ranges::find(status.members, status.member_id,
                                        [](const core::MemberView& each) { return each.member.id; });
     const core::MemberView view{
@@ -72,79 +73,80 @@ MemberStatus own_account(const Call& call, const core::Status& status) {
         .version = status.version,
         .newest_level = statemachine::newest_level,
         .marked = status.marked};
-    MemberStatus account =
-        account_of(view, {status.ready, status.leader_id, status.format_level, status.compared,
-                          status.log_bytes, status.log_bytes_max, status.state_bytes,
-                          status.state_bytes_max, status.alarms});
-    account.is_founding = status.is_founding;
-    account.key_bytes = status.key_bytes;
+    MemberStatus member_status =
+        member_status_from(view, {status.ready, status.leader_id, status.format_level,
+                                  status.compared, status.log_bytes, status.log_bytes_max,
+                                  status.state_bytes, status.state_bytes_max, status.alarms});
+    member_status.is_founding = status.is_founding;
+    member_status.key_bytes = status.key_bytes;
     const auto book = call.services.gateway.access();
-    account.access = {.is_on = book->is_on() && book != statemachine::closed_book(),
-                      .is_narrowed = book->is_narrowed()};
-    return account;
+    member_status.access = {.is_on = book->is_on() && book != statemachine::closed_book(),
+                            .is_narrowed = book->is_narrowed()};
+    return member_status;
 }
 
-// That a member is missing is found once, and not again in the alarms of all others.
-void drop_alarms_of_silence(MemberStatus& account, const KnownMember& missing) {
-    std::erase_if(account.alarms,
+// An unreachable member is reported once, and not again in the alarms of every other member.
+void drop_unreachable_alarms(MemberStatus& member_status, const KnownMember& missing) {
+    std::erase_if(member_status.alarms,
                   [&](const Alarm& alarm) { return reports_unreachable(alarm, missing.id); });
 }
 
-// `accounts` keeps what the picture points to.
-doctor::Picture picture_of(const Call& call, const core::Status& status,
-                           std::deque<MemberStatus>& accounts) {
-    doctor::Picture picture{.best = &accounts.emplace_back(own_account(call, status)),
-                            .has_pending = status.epochs.size() > 1,
-                            .knows_callers = false};
+// The result points into `statuses`.
+doctor::ClusterView build_cluster_view(const Call& call, const core::Status& status,
+                                       std::deque<MemberStatus>& statuses) {
+    doctor::ClusterView cluster{.best = &statuses.emplace_back(own_member_status(call, status)),
+                                .has_pending = status.epochs.size() > 1,
+                                .knows_callers = false};
     for (const core::MemberView& view : status.members) {
-        const KnownMember& known = picture.members.emplace_back(as_known(view, status));
+        const KnownMember& known = cluster.members.emplace_back(known_member_from(view, status));
         if (view.member.id == status.member_id) continue;
         if (view.condition && known.is_heard()) {
-            accounts.push_back(account_of(view, *view.condition));
+            statuses.push_back(member_status_from(view, *view.condition));
         } else if (known.voter) {
-            picture.is_partial = true;  // It may lead.
+            cluster.is_partial = true;  // That member may be the leader.
         }
     }
-    for (MemberStatus& account : accounts) {
-        picture.told.push_back(&account);
-        for (const KnownMember& known : picture.members) {
-            if (!known.is_heard()) drop_alarms_of_silence(account, known);
+    for (MemberStatus& member_status : statuses) {
+        cluster.told.push_back(&member_status);
+        for (const KnownMember& known : cluster.members) {
+            if (!known.is_heard()) drop_unreachable_alarms(member_status, known);
         }
     }
-    for (const MemberStatus& one : accounts) {
-        for (const MemberStatus& other : accounts) {
+    for (const MemberStatus& one : statuses) {
+        for (const MemberStatus& other : statuses) {
             if (one.id < other.id && reports_unreachable(one.alarms, other.id) &&
                 reports_unreachable(other.alarms, one.id))
-                picture.apart.emplace(one.id, other.id);
+                cluster.apart.emplace(one.id, other.id);
         }
     }
-    std::ranges::sort(picture.told, {}, &MemberStatus::id);
-    return picture;
+    std::ranges::sort(cluster.told, {}, &MemberStatus::id);
+    return cluster;
 }
 
-std::vector<Finding> findings_in(const doctor::Picture& picture) {
-    doctor::Examination examination(picture);
-    if (examination.founding()) return examination.take();
-    examination.majority();
-    for (const KnownMember& member : picture.members) {
+std::vector<Finding> health_findings(const doctor::ClusterView& cluster) {
+    doctor::HealthCheck check(cluster);
+    if (check.founding()) return check.take();
+    check.majority();
+    for (const KnownMember& member : cluster.members) {
         if (member.is_heard() || !member.last_contact) continue;
-        examination.add({Finding::Level::problem, "member-unreachable", member.name,
-                         picture.best->name + " cannot reach this member",
-                         doctor::advice_on_unreachable(member)});
+        check.add({Finding::Level::problem, "member-unreachable", member.name,
+                   cluster.best->name + " cannot reach this member",
+                   doctor::advice_on_unreachable(member)});
     }
-    examination.contact();
-    examination.members();
-    examination.pending_changes();
-    return examination.take();
+    check.contact();
+    check.members();
+    check.pending_changes();
+    return check.take();
 }
 
-void write_health_of(JsonWriter& json, const core::MemberView& view, const KnownMember& known,
-                     statemachine::TimeMs now) {
+void write_member_health(JsonWriter& json, const core::MemberView& view, const KnownMember& known,
+                         statemachine::TimeMs now) {
     json.open('{').number("member_id", known.id).text("name", known.name);
     json.text("role", to_string(view.member.role)).flag("wants_vote", known.wants_vote);
     json.flag("heard", known.is_heard());
     if (!known.is_heard() && known.last_contact) {
-        // Two clocks make it, and their difference trembles by a few milliseconds.
+        // The time is rounded because it comes from two clocks, whose difference jitters by a few
+        // milliseconds.
         constexpr statemachine::TimeMs second = 1'000;
         json.text("last_heard", format_time((now - known.last_contact->count()) / second * second));
     }
@@ -158,18 +160,19 @@ void write_health_of(JsonWriter& json, const core::MemberView& view, const Known
 }  // namespace
 
 std::string health_json(const Call& call, const core::Status& status) {
-    std::deque<MemberStatus> accounts;
-    const doctor::Picture picture = picture_of(call, status, accounts);
-    const doctor::Margin margin = margin_of(picture);
+    std::deque<MemberStatus> statuses;
+    const doctor::ClusterView cluster = build_cluster_view(call, status, statuses);
+    const doctor::Margin margin = margin_of(cluster);
     JsonWriter json;
     json.open('{').number("member_id", status.member_id).number("leader_id", status.leader_id);
     json.number("newest_epoch", status.epochs.empty() ? 0 : status.epochs.back().number);
     json.number("voters", margin.voters).number("alive", margin.alive);
     json.number("quorum", margin.quorum).key("members").open('[');
     for (std::size_t i = 0; i < status.members.size(); ++i)
-        write_health_of(json, status.members[i], picture.members[i], call.services.gateway.time());
+        write_member_health(json, status.members[i], cluster.members[i],
+                            call.services.gateway.time());
     json.close(']').key("findings").open('[');
-    for (const Finding& finding : findings_in(picture)) {
+    for (const Finding& finding : health_findings(cluster)) {
         json.open('{').text("level", doctor::to_string(finding.level)).text("code", finding.code);
         json.text("who", finding.who).text("what", finding.what).text("advice", finding.advice);
         if (finding.alarm) json.text("alarm", definition_of(*finding.alarm).name);

@@ -2,12 +2,14 @@
 #include <limits>
 #include <optional>
 
+#include "api/access/authorisation.h"
 #include "api/durations.h"
 #include "api/json/json_patch.h"
 #include "api/numbers.h"
 #include "api/resources/key_response.h"
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
+#include "api/write/write.h"
 #include "base/complete.h"
 #include "statemachine/access/needs.h"
 
@@ -121,7 +123,7 @@ void list_changes(const CallPtr& call, const std::string& key) {
         if (!before) return respond(call, foreign_cursor());
     }
     if (before && *before > 0)
-        call->pass.needs.push_back(
+        call->auth.needs.push_back(
             need_of_history(key, statemachine::Need::Kind::name, *before - 1));
     const auto options = read_options(*call);
     if (!options) return respond(call, options.error());
@@ -133,14 +135,15 @@ void list_changes(const CallPtr& call, const std::string& key) {
                   [back, key, before, limit, keys_only](const Machine& state) {
                       Changes taken = take_changes(state, key, before, limit);
                       taken.keys_only = keys_only;
-                      const auto rights = rights_in(state, back->pass);
+                      const auto rights = rights_in(state, back->auth);
                       if (!rights->allows(statemachine::Realm::config, statemachine::verb::history,
                                           key))
                           keep_recent(state, key, taken);
                       return taken;
                   },
                   [key](const Call& page, const Changes& changes) {
-                      return partial_if(changes.is_partial, render_changes(page, key, changes));
+                      return mark_partial_if(changes.is_partial,
+                                             render_changes(page, key, changes));
                   });
           });
 }
@@ -204,7 +207,7 @@ void compare(const CallPtr& call, const std::string& key) {
             return respond(call, bad_parameter(name, "cannot be combined with from"));
         }
     }
-    call->pass.needs.push_back(need_of_history(key, statemachine::Need::Kind::name,
+    call->auth.needs.push_back(need_of_history(key, statemachine::Need::Kind::name,
                                                std::min(**from, to->value_or(**from))));
     read(
         call,
@@ -243,12 +246,12 @@ void get_history(const CallPtr& call) {
     if (!key) return respond(call, key.error());
     const bool pair =
         call->parameters.find("from") != nullptr || call->parameters.find("to") != nullptr;
-    require(call,
-            {{statemachine::Need::Kind::name, statemachine::Realm::config, statemachine::verb::read,
-              *key}},
-            [key = *key, pair](const CallPtr& allowed) {
-                pair ? compare(allowed, key) : list_changes(allowed, key);
-            });
+    require_rights(call,
+                   {{statemachine::Need::Kind::name, statemachine::Realm::config,
+                     statemachine::verb::read, *key}},
+                   [key = *key, pair](const CallPtr& allowed) {
+                       pair ? compare(allowed, key) : list_changes(allowed, key);
+                   });
 }
 
 void erase_history(const CallPtr& call) {

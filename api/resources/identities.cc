@@ -1,9 +1,9 @@
-// Identities and their policies.
+// These handlers manage identities and policies.
 
 #include <utility>
 
 #include "api/access/documents.h"
-#include "api/access/words.h"
+#include "api/access/permission_names.h"
 #include "api/etag.h"
 #include "api/resources/access_change.h"
 #include "api/resources/resources.h"
@@ -12,29 +12,29 @@ namespace gavel::api {
 namespace {
 
 template <class T>
-using TableOfBook = statemachine::AccessBook::ByName<T> statemachine::AccessBook::*;
+using AccessTable = statemachine::AccessBook::ByName<T> statemachine::AccessBook::*;
 
-bool has_access_name(const CallPtr& call) {
-    const auto unfit = check_access_name(call->name);
-    if (unfit) respond(call, {ProblemCode::bad_name, unfit->why});
-    return !unfit;
+bool validate_access_name(const CallPtr& call) {
+    const auto invalid = check_access_name(call->name);
+    if (invalid) respond(call, {ProblemCode::bad_name, invalid->why});
+    return !invalid;
 }
 
 template <class T>
-void list_documents(const CallPtr& call, TableOfBook<T> table, std::string_view field) {
-    const auto asked = page(*call);
-    if (!asked) return respond(call, asked.error());
-    if (!asked->after.empty() && check_access_name(asked->after))
+void list_documents(const CallPtr& call, AccessTable<T> table, std::string_view field) {
+    const auto paging = page(*call);
+    if (!paging) return respond(call, paging.error());
+    if (!paging->after.empty() && check_access_name(paging->after))
         return respond(call, foreign_cursor());
     read(
         call, [](const statemachine::Machine& state) { return state.access(); },
-        [table, field, asked = *asked](const Call& back, const auto& book) {
+        [table, field, paging = *paging](const Call& back, const auto& book) {
             const auto& all = (*book).*table;
             JsonWriter json;
             json.open('{').number("revision", back.revision).key(field).open('[');
-            auto at = all.upper_bound(asked.after);
+            auto at = all.upper_bound(paging.after);
             for (std::size_t count = 0;
-                 at != all.end() && count < asked.limit && json.size() < page_bytes_max;
+                 at != all.end() && count < paging.limit && json.size() < page_bytes_max;
                  ++at, ++count) {
                 write_document(json, *at->second);
             }
@@ -43,9 +43,9 @@ void list_documents(const CallPtr& call, TableOfBook<T> table, std::string_view 
 }
 
 template <class T>
-void get_document(const CallPtr& call, TableOfBook<T> table,
+void get_document(const CallPtr& call, AccessTable<T> table,
                   statemachine::AccessRefused::Reason missing) {
-    if (!has_access_name(call)) return;
+    if (!validate_access_name(call)) return;
     read(
         call, [](const statemachine::Machine& state) { return state.access(); },
         [table, missing](const Call& back, const auto& book) {
@@ -74,14 +74,14 @@ void get_policy(const CallPtr& call) {
 }
 
 void set_policy(const CallPtr& call) {
-    if (!has_access_name(call)) return;
+    if (!validate_access_name(call)) return;
     auto policy = parse_policy(call->name, call->request.body);
     if (!policy) return respond(call, policy.error());
     change_access(call, statemachine::SetPolicy{*std::move(policy)});
 }
 
 void remove_policy(const CallPtr& call) {
-    if (has_access_name(call)) change_access(call, statemachine::RemovePolicy{call->name});
+    if (validate_access_name(call)) change_access(call, statemachine::RemovePolicy{call->name});
 }
 
 void list_identities(const CallPtr& call) {
@@ -94,14 +94,14 @@ void get_identity(const CallPtr& call) {
 }
 
 void set_identity(const CallPtr& call) {
-    if (!has_access_name(call)) return;
+    if (!validate_access_name(call)) return;
     auto identity = parse_identity(call->name, call->request.body);
     if (!identity) return respond(call, identity.error());
     change_access(call, statemachine::SetIdentity{*std::move(identity)});
 }
 
 void remove_identity(const CallPtr& call) {
-    if (has_access_name(call)) change_access(call, statemachine::RemoveIdentity{call->name});
+    if (validate_access_name(call)) change_access(call, statemachine::RemoveIdentity{call->name});
 }
 
 }  // namespace gavel::api

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "api/access/authorisation.h"
 #include "api/resources/key_response.h"
 #include "api/resources/resources.h"
 
@@ -116,7 +117,7 @@ Response render(Call& call, const Listed& listed) {
     if (listed.denied && call.parameters.find("cursor") != nullptr) {
         return problem_response(call, compacted({}, listed.history_floor));
     }
-    if (listed.denied) return refusal_of_caller(call, problem_of(call, *listed.denied));
+    if (listed.denied) return denial_response(call, problem_of(call, *listed.denied));
     if (listed.revision > listed.applied) {
         return problem_response(call, in_the_future(listed.revision, listed.applied));
     }
@@ -136,7 +137,7 @@ Response render(Call& call, const Listed& listed) {
     }
     auto response = end_page(json, call, next);
     response.applied = listed.revision;
-    return partial_if(listed.is_partial, std::move(response));
+    return mark_partial_if(listed.is_partial, std::move(response));
 }
 
 }  // namespace
@@ -161,13 +162,14 @@ void list_keys(const CallPtr& call) {
         read(
             back, reached,
             [back, asked](const Machine& state) {
-                return take_listed(state, asked, *rights_in(state, back->pass));
+                return take_listed(state, asked, *rights_in(state, back->auth));
             },
             render);
     };
-    require(call, std::move(needs), [options = *options, cursor, list](const CallPtr& allowed) {
-        reach(allowed, options, cursor, list);
-    });
+    require_rights(call, std::move(needs),
+                   [options = *options, cursor, list](const CallPtr& allowed) {
+                       reach(allowed, options, cursor, list);
+                   });
 }
 
 }  // namespace gavel::api

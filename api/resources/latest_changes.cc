@@ -1,7 +1,8 @@
-// What changed lately and may explain a surprise: GET /v1/changes
+// This handler lists recent notable changes, for GET /v1/changes.
 
 #include <vector>
 
+#include "api/access/authorisation.h"
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
 #include "api/watch/watch_rights.h"
@@ -14,7 +15,7 @@ using statemachine::LockEvent;
 using statemachine::Machine;
 using statemachine::Revision;
 
-// Locks are taken and given back all the time.
+// Locks are acquired and released all the time, so those events are left out.
 bool is_routine(const Event& event) {
     const auto* lock = std::get_if<LockEvent>(&event.body);
     return lock != nullptr && (lock->change == LockEvent::Change::acquired ||
@@ -29,14 +30,14 @@ struct RecentEvents {
     std::size_t bytes() const { return events.size() * 2 * item_bytes; }
 };
 
-RecentEvents take_latest(const Machine& state, const statemachine::Rights& rights,
-                         std::size_t limit) {
-    constexpr std::size_t piece = 256;
-    const WatchFilter readable = readable_part(all_there_is(), rights);
+RecentEvents read_recent_events(const Machine& state, const statemachine::Rights& rights,
+                                std::size_t limit) {
+    constexpr std::size_t batch_size = 256;
+    const core::WatchFilter readable = readable_part(match_all_filter(), rights);
     RecentEvents latest{.floor = state.globals().history_floor,
-                        .is_partial = readable != all_there_is()};
-    auto changes = state.history_before(state.applied() + 1, piece);
-    for (; !changes.empty(); changes = state.history_before(changes.back()->revision, piece)) {
+                        .is_partial = readable != match_all_filter()};
+    auto changes = state.history_before(state.applied() + 1, batch_size);
+    for (; !changes.empty(); changes = state.history_before(changes.back()->revision, batch_size)) {
         for (const auto& change : changes) {
             for (auto event = change->events.rbegin(); event != change->events.rend(); ++event) {
                 if (is_routine(*event) || !readable.matches(event->body)) continue;
@@ -48,31 +49,32 @@ RecentEvents take_latest(const Machine& state, const statemachine::Rights& right
     return latest;
 }
 
-Response latest_listed(const Call& call, const RecentEvents& latest) {
+Response recent_events_response(const Call& call, const RecentEvents& latest) {
     JsonWriter json;
     json.open('{').number("revision", call.revision).number("oldest_revision", latest.floor);
     json.key("events").open('[');
     for (const Event& event : latest.events) write_event(json, event, Values::without);
-    return partial_if(latest.is_partial, json_response(200, json.close(']').close('}').take()));
+    return mark_partial_if(latest.is_partial,
+                           json_response(200, json.close(']').close('}').take()));
 }
 
 }  // namespace
 
 void list_latest_changes(const CallPtr& call) {
-    const auto asked = page(*call);
-    if (!asked) return respond(call, asked.error());
+    const auto paging = page(*call);
+    if (!paging) return respond(call, paging.error());
     auto options = read_options(*call);
     if (!options) return respond(call, options.error());
     options->large = true;
-    // A second look may find a right, and then it begins again.
-    if (!may_read_something(*call->pass.who.rights))
-        return require(call, {first_need_of(all_there_is())}, list_latest_changes);
+    // Refreshing the permissions may find one, and then this handler starts again.
+    if (!may_read_something(*call->auth.principal.rights))
+        return require_rights(call, {first_need_of(match_all_filter())}, list_latest_changes);
     read(
         call, *options,
-        [call, limit = asked->limit](const Machine& state) {
-            return take_latest(state, *rights_in(state, call->pass), limit);
+        [call, limit = paging->limit](const Machine& state) {
+            return read_recent_events(state, *rights_in(state, call->auth), limit);
         },
-        latest_listed);
+        recent_events_response);
 }
 
 }  // namespace gavel::api

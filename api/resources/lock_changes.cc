@@ -12,6 +12,7 @@
 #include "api/numbers.h"
 #include "api/resources/lock_details.h"
 #include "api/resources/resources.h"
+#include "api/write/write.h"
 #include "base/complete.h"
 #include "statemachine/limits.h"
 #include "statemachine/locks/sharing.h"
@@ -150,7 +151,7 @@ Result<statemachine::AcquireLock, Problem> parse_acquire(const Call& call) {
         } else if (is_session_option(field)) {
             if (auto problem = read_session_option(call, field, command))
                 return *std::move(problem);
-        } else if (auto unfit = read_lock_detail(
+        } else if (auto unfit = parse_lock_detail(
                        field, "session, session_name, lock_delay, mode, limit", command.details)) {
             return *std::move(unfit);
         }
@@ -245,7 +246,7 @@ Result<statemachine::AcquireLocks, Problem> parse_acquire_several(const Call& ca
         } else if (is_session_option(field)) {
             if (auto problem = read_session_option(call, field, command))
                 return *std::move(problem);
-        } else if (auto unfit = read_lock_detail(
+        } else if (auto unfit = parse_lock_detail(
                        field, "session, ttl, session_name, lock_delay, locks, wait, leave_after",
                        command.details)) {
             return *std::move(unfit);

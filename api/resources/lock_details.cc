@@ -8,8 +8,8 @@
 
 namespace gavel::api {
 
-std::optional<Problem> read_lock_detail(const JsonField& field, std::string_view own_fields,
-                                        statemachine::LockDetails& into) {
+std::optional<Problem> parse_lock_detail(const JsonField& field, std::string_view own_fields,
+                                         statemachine::LockDetails& into) {
     static_assert(fields_of<statemachine::LockDetails> == 1);
     if (field.name == "metadata") {
         auto metadata = metadata_field(field);

@@ -5,6 +5,7 @@
 #include <set>
 #include <span>
 
+#include "api/access/authorisation.h"
 #include "api/durations.h"
 #include "api/json/json.h"
 #include "api/numbers.h"
@@ -210,7 +211,7 @@ Response checked(const Call& call, const TokenView& view, Token token, SessionId
                             ? live + ", but it does not belong to session " + session_id(session)
                             : live,
                         ",\"token\":" + std::to_string(view.latest)};
-    return problem_response(call, discreet(call, statemachine::StaleToken{}, stale));
+    return problem_response(call, redact(call, statemachine::StaleToken{}, stale));
 }
 
 void check_token(const CallPtr& call, Token token, SessionId session) {
@@ -249,7 +250,7 @@ LockList take_locks(const Machine& state, const Call& call, const std::string& p
                     const Page& page, bool only_waited) {
     const auto locks_of = only_waited ? &Machine::waited_locks : &Machine::locks;
     constexpr auto locks = statemachine::Realm::locks;
-    const auto rights = rights_in(state, call.pass);
+    const auto rights = rights_in(state, call.auth);
     const auto now = call.services.gateway.time();
     LockList list{.is_partial = !rights->allows_all(locks, statemachine::verb::read, prefix)};
     for (const auto& [text, is_prefix] : rights->scope(locks, statemachine::verb::read, prefix)) {
@@ -280,8 +281,9 @@ Response locks_listed(const Call& call, const LockList& list, const core::Leases
         json.close('}');
     }
     const bool more = views.size() > count;
-    return partial_if(list.is_partial,
-                      end_page(json, call, more ? place_of_name(views[count - 1].lock.name) : ""));
+    return mark_partial_if(
+        list.is_partial,
+        end_page(json, call, more ? place_of_name(views[count - 1].lock.name) : ""));
 }
 
 }  // namespace
@@ -300,10 +302,11 @@ void explain_lock(const CallPtr& call) {
     // Whoever may hold a lock may ask whether it still does.
     const statemachine::Verbs verbs =
         statemachine::verb::read | (*token ? statemachine::verb::acquire : 0);
-    require(call, {{statemachine::Need::Kind::name, statemachine::Realm::locks, verbs, call->name}},
-            [token = *token, session](const CallPtr& allowed) {
-                token ? check_token(allowed, *token, session) : show_lock(allowed);
-            });
+    require_rights(
+        call, {{statemachine::Need::Kind::name, statemachine::Realm::locks, verbs, call->name}},
+        [token = *token, session](const CallPtr& allowed) {
+            token ? check_token(allowed, *token, session) : show_lock(allowed);
+        });
 }
 
 void list_locks(const CallPtr& call) {
@@ -326,10 +329,10 @@ void list_locks(const CallPtr& call) {
                 return locks_listed(back, taken, leases, limit);
             });
     };
-    require(call,
-            {{statemachine::Need::Kind::some, statemachine::Realm::locks, statemachine::verb::read,
-              *prefix}},
-            list);
+    require_rights(call,
+                   {{statemachine::Need::Kind::some, statemachine::Realm::locks,
+                     statemachine::verb::read, *prefix}},
+                   list);
 }
 
 }  // namespace gavel::api

@@ -1,10 +1,13 @@
 #include <algorithm>
 
+#include "api/access/authorisation.h"
 #include "api/durations.h"
 #include "api/json/json.h"
 #include "api/names.h"
 #include "api/numbers.h"
 #include "api/resources/resources.h"
+#include "api/write/deduplication.h"
+#include "api/write/write.h"
 #include "base/address.h"
 #include "base/complete.h"
 #include "base/hex.h"
@@ -389,12 +392,12 @@ void carry_out(const CallPtr& call, const core::Status& status, const core::Memb
         answer_once_settled(back, *changed);
     };
     if (plan.verdict == core::MemberPlan::Verdict::unsafe && !terms.force) {
-        return answer_if_repeated(call, finish, [plan, newest](const CallPtr& back) {
+        return respond_if_repeated(call, finish, [plan, newest](const CallPtr& back) {
             respond(back, unsafe(plan, newest));
         });
     }
     if (is_refused_by_another_address(wish, plan)) {
-        return answer_if_repeated(call, finish, [refused = plan.expected](const CallPtr& back) {
+        return respond_if_repeated(call, finish, [refused = plan.expected](const CallPtr& back) {
             respond(back, to_problem(refused));
         });
     }
@@ -452,7 +455,7 @@ void change(const CallPtr& call, const Result<core::MemberWish, Problem>& parsed
     if (!parsed) return respond(call, parsed.error());
     const auto terms = terms_of(*call);
     if (!terms) return respond(call, terms.error());
-    if (const auto problem = bad_idempotency_key(*call)) return respond(call, *problem);
+    if (const auto problem = validate_idempotency_key(*call)) return respond(call, *problem);
     const auto go_on = [asked = *parsed, terms = *terms](const CallPtr& back,
                                                          const core::Status& status) {
         const core::MemberWish wish = with_registered_role(*back, status, asked);
@@ -475,11 +478,12 @@ void set_role(const CallPtr& call, Role role) {
 void add_member(const CallPtr& call) {
     const auto wish = parse_newcomer(*call);
     // A plan shows the members, so the invitation is looked at before the command is.
-    if (wish && call->pass.who.rights->id() == statemachine::invited_id) {
+    if (wish && call->auth.principal.rights->id() == statemachine::invited_id) {
         const auto& add = std::get<statemachine::AddMember>(*wish);
-        const auto invitation = call->services.gateway.access()->token(call->pass.who.caller.token);
+        const auto invitation =
+            call->services.gateway.access()->token(call->auth.principal.caller.token);
         if (invitation != nullptr && !admits(*invitation, add.name, add.incarnation)) {
-            return refuse_caller(call, problem_of(*call, {statemachine::Denied::Why::not_invited}));
+            return deny_request(call, problem_of(*call, {statemachine::Denied::Why::not_invited}));
         }
     }
     change(call, wish);

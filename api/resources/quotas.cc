@@ -4,6 +4,7 @@
 
 #include "api/numbers.h"
 #include "api/resources/resources.h"
+#include "api/write/write.h"
 #include "base/complete.h"
 #include "statemachine/limits.h"
 
@@ -63,7 +64,7 @@ Response listed(const Call&, const QuotaList& list) {
     JsonWriter json;
     json.open('{').number("revision", list.revision).key("quotas").open('[');
     for (const auto& view : list.quotas) write_quota(json, view, list);
-    return partial_if(list.is_partial, json_response(200, json.close(']').close('}').take()));
+    return mark_partial_if(list.is_partial, json_response(200, json.close(']').close('}').take()));
 }
 
 // One of the body's fields.
@@ -129,7 +130,7 @@ Response was_set(const Call& call, const core::Executed& executed) {
 void list_quotas(const CallPtr& call) {
     read(
         call,
-        [call](const Machine& state) { return take_quotas(state, *rights_in(state, call->pass)); },
+        [call](const Machine& state) { return take_quotas(state, *rights_in(state, call->auth)); },
         listed);
 }
 

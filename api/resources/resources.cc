@@ -2,8 +2,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
-#include "api/consul/answers.h"
+#include "api/consul/responses.h"
 #include "api/durations.h"
 #include "api/json/json.h"
 #include "api/names.h"
@@ -55,7 +56,7 @@ Result<std::size_t, Problem> limit_of(const Call& call) {
 }  // namespace
 
 Response problem_response(const Call& call, const Problem& problem) {
-    if (call.speaks_consul) return consul::answer_to(problem);
+    if (call.speaks_consul) return consul::problem_to_response(problem);
     const auto* tags = call.request.header("if-match");
     if (problem.code != ProblemCode::precondition_failed || tags == nullptr ||
         !tags->starts_with("W/"))
@@ -71,11 +72,21 @@ void respond(const CallPtr& call, const Problem& problem) {
     call->respond(problem_response(*call, problem));
 }
 
+Response denial_response(Call& call, const Problem& problem) {
+    if (problem.code != ProblemCode::rights_changed) call.auth.denial_reason = problem.detail;
+    return problem_response(call, problem);
+}
+
+void deny_request(const CallPtr& call, const Problem& problem) {
+    if (call->auth.on_denied) return std::exchange(call->auth.on_denied, {})(problem);
+    call->respond(denial_response(*call, problem));
+}
+
 bool is_refused_by(const statemachine::Machine& state, const CallPtr& call) {
-    auto problem = objection(state.access(), state.globals().history_floor, call->pass);
+    auto problem = check_access(state.access(), state.globals().history_floor, call->auth);
     if (!problem) return false;
     call->services.mailbox.post(
-        [call, problem = *std::move(problem)] { refuse_caller(call, problem); });
+        [call, problem = *std::move(problem)] { deny_request(call, problem); });
     return true;
 }
 
@@ -140,7 +151,7 @@ Problem refusal(const Call& call, const core::Executed& executed) {
 }
 
 Problem refusal(const Call& call, const core::Executed& executed, Problem problem) {
-    problem = discreet(call, executed.outcome, std::move(problem));
+    problem = redact(call, executed.outcome, std::move(problem));
     // Without a key a command is executed again only on its way: the client has asked once.
     const bool is_kept = executed.repeated && call.request.header("idempotency-key") != nullptr;
     if (executed.over) {

@@ -4,8 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "api/access/discretion.h"
-#include "api/access/gate.h"
+#include "api/access/redaction.h"
 #include "api/call.h"
 #include "api/json/json.h"
 #include "api/problem.h"
@@ -75,7 +74,7 @@ std::string_view to_string(statemachine::Role role);
 // The number in the path. What is no number at all names no member, and is answered so.
 std::optional<statemachine::MemberNumber> member_of(const CallPtr& call);
 Problem lack_of_state();
-// member_answers.cc: to a change that is decided.
+// member_responses.cc: to a change that is decided.
 void answer_added(const CallPtr& call, const statemachine::MembersChanged& changed, bool joins);
 void answer_once_settled(const CallPtr& call, const statemachine::MembersChanged& changed);
 // The same within the time of a call that came `since`. `instead` takes the place of the success.
@@ -118,7 +117,7 @@ void hand_leadership_over(const CallPtr& call);
 // backup.cc
 void get_backup(const CallPtr& call);
 
-// status.cc, health.cc, metrics.cc, documents.cc, page.cc
+// status.cc, health.cc, metrics.cc, documents.cc, web_ui.cc
 void get_status(const CallPtr& call);
 void get_health(const CallPtr& call);
 void get_livez(const CallPtr& call);
@@ -129,33 +128,13 @@ void get_openapi_json(const CallPtr& call);
 void get_page(const CallPtr& call);
 void get_page_file(const CallPtr& call);
 
-// Shared by the resources (resources.cc, execute.cc).
+// Shared by the resources (resources.cc). Writes go through api/write/write.h.
 
 void respond(const CallPtr& call, const Problem& problem);
-
-// What is wrong with the call's Idempotency-Key. Who answers without `execute` in some cases looks
-// at it first, so that it does not depend on the state whether a request is well-formed.
-std::optional<Problem> bad_idempotency_key(const Call& call);
-
-// Executes the command, with the call's Idempotency-Key; failures are answered here, and so are
-// values that do not fit their schema. `finish` answers for every other outcome, on the HTTP
-// thread.
-using Finish = std::function<void(const CallPtr& call, const core::Executed& executed)>;
-void execute(const CallPtr& call, statemachine::Command command, Finish finish);
-// A further command of a call whose first one was executed: without its Idempotency-Key, which is
-// that one's. Its failure is not the call's, and is left to `finish`, too.
-using FinishFurther = std::function<void(const CallPtr& call, const core::SubmitResult& result)>;
-void execute_further(const CallPtr& call, statemachine::Command command, FinishFurther finish);
-// The same with an answer that is at hand once the outcome is.
-using Render = Response (*)(const Call& call, const core::Executed& executed);
-Finish finish_by(Render render);
-void execute(const CallPtr& call, statemachine::Command command, Render render);
-
-// Executes nothing. If the request was executed before, under its Idempotency-Key, `finish` answers
-// as it did then; else `go_on` is called. For what looks at the present state before it proposes
-// anything: that is no longer the state in which the first try was judged.
-void answer_if_repeated(const CallPtr& call, Finish finish,
-                        std::function<void(const CallPtr&)> go_on);
+// Records the denial for the audit log, and returns its response.
+Response denial_response(Call& call, const Problem& problem);
+// Sends the denial as the response, or closes the call's stream with it.
+void deny_request(const CallPtr& call, const Problem& problem);
 
 // `expires_in`, when it is known of this session.
 void write_expires_in(JsonWriter& json, const core::Leases& leases,
@@ -244,7 +223,7 @@ void query(const CallPtr& call, core::ReadOptions options, Take take, Then then,
 template <class Take, class Render>
 void read(const CallPtr& call, core::ReadOptions options, Take take, Render render) {
     // The core thread would have to fetch the pass from another processor's cache.
-    auto passed = book_without_objection(call->pass);
+    auto passed = authorising_book(call->auth);
     auto ask = [call, take, render, passed = std::move(passed)](
                    const statemachine::Machine* state, std::optional<core::Failure> failure) {
         auto& mailbox = call->services.mailbox;

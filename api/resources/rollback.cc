@@ -3,12 +3,15 @@
 #include <memory>
 #include <optional>
 
+#include "api/access/authorisation.h"
 #include "api/names.h"
 #include "api/numbers.h"
 #include "api/resources/guard.h"
-#include "api/resources/judged.h"
 #include "api/resources/key_response.h"
 #include "api/resources/resources.h"
+#include "api/write/deduplication.h"
+#include "api/write/validation.h"
+#include "api/write/write.h"
 #include "base/complete.h"
 #include "statemachine/access/needs.h"
 
@@ -153,21 +156,22 @@ void plan(const CallPtr& call, const RollBack& command, statemachine::FormatLeve
             const CallPtr& back, const std::shared_ptr<const Planned>& planned, std::uint64_t) {
             // The member has caught up across a rise, and the state that answers sets the rights.
             if (const auto level = planned->level; level > judged_at) {
-                return require(back, needs_at(level, command),
-                               [command, level](const CallPtr& to) { plan(to, command, level); });
+                return require_rights(
+                    back, needs_at(level, command),
+                    [command, level](const CallPtr& to) { plan(to, command, level); });
             }
             if (const auto& refused = planned->plan.refused) {
                 return respond(
                     back, roll_back_problem(*refused, latest_named_by(command), planned->applied));
             }
-            judge(back, planned->plan, deadline,
-                  [planned](const CallPtr& after, const RestoredVerdict& verdict) {
-                      if (verdict.problem) return respond(after, *verdict.problem);
-                      const auto listed =
-                          std::min(planned->plan.changes.size(), changes_listed_max);
-                      answer_in_turn(after, listed * item_bytes,
-                                     [planned] { return foreseen(*planned); });
-                  });
+            validate_rollback_plan(back, planned->plan, deadline,
+                                   [back, planned](const std::optional<Problem>& violation) {
+                                       if (violation) return respond(back, *violation);
+                                       const auto listed = std::min(planned->plan.changes.size(),
+                                                                    changes_listed_max);
+                                       answer_in_turn(back, listed * item_bytes,
+                                                      [planned] { return foreseen(*planned); });
+                                   });
         },
         [](const CallPtr& back, core::Failure failure) {
             respond(back, to_problem(failure, false));
@@ -197,7 +201,7 @@ void carry_out_roll_back(const CallPtr& call, const RollBack& command) {
 }  // namespace
 
 void roll_back(const CallPtr& call) {
-    if (const auto problem = bad_idempotency_key(*call)) return respond(call, *problem);
+    if (const auto problem = validate_idempotency_key(*call)) return respond(call, *problem);
     auto command = parse_roll_back(*call);
     if (!command) return respond(call, command.error());
     const auto dry_run = call->parameters.flag("dry_run");
@@ -205,10 +209,11 @@ void roll_back(const CallPtr& call) {
     // What it would bring back is read before any command is judged.
     const auto level = call->services.gateway.level();
     auto needs = needs_at(level, *command);
-    require(call, std::move(needs),
-            [command = *std::move(command), dry_run = *dry_run, level](const CallPtr& allowed) {
-                dry_run ? plan(allowed, command, level) : carry_out_roll_back(allowed, command);
-            });
+    require_rights(
+        call, std::move(needs),
+        [command = *std::move(command), dry_run = *dry_run, level](const CallPtr& allowed) {
+            dry_run ? plan(allowed, command, level) : carry_out_roll_back(allowed, command);
+        });
 }
 
 }  // namespace gavel::api

@@ -4,10 +4,13 @@
 #include <string>
 #include <vector>
 
+#include "api/access/authorisation.h"
 #include "api/durations.h"
 #include "api/json/schema_book.h"
-#include "api/resources/judged.h"
 #include "api/resources/resources.h"
+#include "api/write/deduplication.h"
+#include "api/write/validation.h"
+#include "api/write/write.h"
 #include "base/complete.h"
 #include "statemachine/limits.h"
 
@@ -50,7 +53,7 @@ Response schemas_listed(const Call&, const SchemaList& list) {
         json.text("set_at", format_time(schema->set_at)).number("bytes", schema->text.size());
         json.close('}');
     }
-    return partial_if(list.is_partial, json_response(200, json.close(']').close('}').take()));
+    return mark_partial_if(list.is_partial, json_response(200, json.close(']').close('}').take()));
 }
 
 Problem no_such_schema() {
@@ -225,7 +228,7 @@ void read_more(const CallPtr& call, const CheckPtr& check) {
 void list_schemas(const CallPtr& call) {
     read(
         call,
-        [call](const Machine& state) { return take_schemas(state, *rights_in(state, call->pass)); },
+        [call](const Machine& state) { return take_schemas(state, *rights_in(state, call->auth)); },
         schemas_listed);
 }
 
@@ -243,7 +246,7 @@ void get_schema(const CallPtr& call) {
 
 void set_schema(const CallPtr& call) {
     static_assert(fields_of<statemachine::SetSchema> == 4);
-    if (const auto problem = bad_idempotency_key(*call)) return respond(call, *problem);
+    if (const auto problem = validate_idempotency_key(*call)) return respond(call, *problem);
     const auto only_checks = call->parameters.flag("check");
     if (!only_checks) return respond(call, only_checks.error());
     const auto force = call->parameters.permission("force");
@@ -265,12 +268,14 @@ void set_schema(const CallPtr& call) {
         read_more(back, check);
     };
     // The check tells of the values that are there.
-    statemachine::Needs needs = call->pass.needs;
+    statemachine::Needs needs = call->auth.needs;
     needs.push_back({statemachine::Need::Kind::prefix, statemachine::Realm::config,
                      statemachine::verb::read, call->name});
-    require(call, std::move(needs), [look, only_checks = *only_checks](const CallPtr& allowed) {
-        only_checks ? look(allowed) : answer_if_repeated(allowed, finish_by(schema_was_set), look);
-    });
+    require_rights(
+        call, std::move(needs), [look, only_checks = *only_checks](const CallPtr& allowed) {
+            only_checks ? look(allowed)
+                        : respond_if_repeated(allowed, finish_with(schema_was_set), look);
+        });
 }
 
 void remove_schema(const CallPtr& call) {

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "api/access/authorisation.h"
 #include "api/consul/ids.h"
 #include "api/durations.h"
 #include "api/json/json.h"
@@ -9,6 +10,8 @@
 #include "api/resources/lock_details.h"
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
+#include "api/write/deduplication.h"
+#include "api/write/write.h"
 #include "base/complete.h"
 #include "statemachine/limits.h"
 
@@ -88,7 +91,7 @@ SessionView view_for(const statemachine::Rights& rights, const Machine& state, S
 }
 
 SessionView take_session(const Machine& state, const Call& call, SessionId id) {
-    const auto [caller, rights] = identify(*state.access(), call.pass.shown);
+    const auto [caller, rights] = identify(*state.access(), call.auth.credentials);
     const auto denied = state.denial_of_keep_alive(caller, id);
     if (denied && !sees_all_sessions(*rights)) return {.denied = denied};
     return view_for(*rights, state, id);
@@ -103,7 +106,7 @@ struct SessionList {
 
 SessionList take_sessions(const Machine& state, const Call& call, SessionId after,
                           std::size_t limit) {
-    const auto rights = rights_in(state, call.pass);
+    const auto rights = rights_in(state, call.auth);
     SessionList list{.is_partial = !sees_all_sessions(*rights)};
     const auto add = [&](SessionId id) {
         list.views.push_back(view_for(*rights, state, id, names_shown_in_a_list));
@@ -160,8 +163,9 @@ Response sessions_listed(const Call& call, const SessionList& list, const core::
         write_session(json, views[count], leases, true);
     }
     const bool more = views.size() > count;
-    return partial_if(list.is_partial,
-                      end_page(json, call, more ? session_id(views[count - 1].session->id) : ""));
+    return mark_partial_if(
+        list.is_partial,
+        end_page(json, call, more ? session_id(views[count - 1].session->id) : ""));
 }
 
 std::string session_path(SessionId id) { return "/v1/sessions/" + session_id(id); }
@@ -251,7 +255,7 @@ void answer_opened(const CallPtr& call, SessionId id, const core::Executed& exec
     query(
         call, here,
         [call, id](const Machine& state) {
-            return view_for(*rights_in(state, call->pass), state, id);
+            return view_for(*rights_in(state, call->auth), state, id);
         },
         [id, repeated = executed.repeated](const CallPtr& back, const SessionView& found,
                                            std::uint64_t applied) {
@@ -278,7 +282,7 @@ struct Holds {
 // None: this member does not know the session yet, or the caller may not see all of it.
 std::optional<Holds> holds_of(const Machine& state, const Call& call, SessionId id) {
     constexpr std::size_t shown_max = 1'024;
-    const SessionView view = view_for(*rights_in(state, call.pass), state, id, shown_max);
+    const SessionView view = view_for(*rights_in(state, call.auth), state, id, shown_max);
     if (view.session == nullptr || view.is_partial) return std::nullopt;
     Holds holds{.count = view.held_count, .revision = view.revision};
     for (const std::string& lock : view.held) holds.first.push_back(state.holder(lock, id));
@@ -334,11 +338,11 @@ void get_session(const CallPtr& call) {
                                             : std::vector<SessionId>();
         },
         [id = *id](Call& back, const SessionView& found, const core::Leases& leases) {
-            if (found.denied) return refusal_of_caller(back, problem_of(back, *found.denied));
+            if (found.denied) return denial_response(back, problem_of(back, *found.denied));
             if (found.session == nullptr) return problem_response(back, not_found(id));
             JsonWriter json;
             write_session(json, found, leases);
-            return partial_if(found.is_partial, json_response(200, json.take()));
+            return mark_partial_if(found.is_partial, json_response(200, json.take()));
         });
 }
 
@@ -364,8 +368,8 @@ void list_sessions(const CallPtr& call) {
                 return sessions_listed(back, taken, leases, limit);
             });
     };
-    if (sees_all_sessions(*call->pass.who.rights)) return list(call);
-    require(call, {{.kind = statemachine::Need::Kind::sessions}}, list);
+    if (sees_all_sessions(*call->auth.principal.rights)) return list(call);
+    require_rights(call, {{.kind = statemachine::Need::Kind::sessions}}, list);
 }
 
 void keep_session_alive(const CallPtr& call) {
@@ -373,7 +377,7 @@ void keep_session_alive(const CallPtr& call) {
     if (!id) return;
     const auto timeout = call->services.options.request_timeout;
     call->services.gateway.keep_alive(
-        *id, call->pass.who.caller, timeout, [call, id = *id](core::KeepAliveResult result) {
+        *id, call->auth.principal.caller, timeout, [call, id = *id](core::KeepAliveResult result) {
             call->services.mailbox.post([call, id, result] {
                 if (const auto* failure = std::get_if<core::Failure>(&result)) {
                     // Nothing is replicated by a keep-alive: whatever became of it, it can be
@@ -381,7 +385,7 @@ void keep_session_alive(const CallPtr& call) {
                     return respond(call, to_problem(*failure, true));
                 }
                 if (const auto* denied = std::get_if<statemachine::Denied>(&result)) {
-                    return refuse_caller(call, problem_of(*call, *denied));
+                    return deny_request(call, problem_of(*call, *denied));
                 }
                 const auto& answer = std::get<core::KeptAlive>(result);
                 if (!answer.found) return respond(call, not_found(id));
@@ -402,15 +406,15 @@ void answer_ended(const CallPtr& call, std::uint64_t applied) {
 // The session of one who held much goes on ending command by command: he is told when all is free.
 // It has ended, whatever becomes of these commands: where one fails the leader sees to the rest.
 void free_the_rest(const CallPtr& call, SessionId id, std::uint64_t applied) {
-    execute_further(call, statemachine::EndSession{id},
-                    [id, applied](const CallPtr& back, const core::SubmitResult& result) {
-                        const auto* further = std::get_if<core::Executed>(&result);
-                        if (further == nullptr) return answer_ended(back, applied);
-                        const bool more =
-                            std::holds_alternative<statemachine::SessionEnding>(further->outcome);
-                        if (more) return free_the_rest(back, id, further->applied);
-                        answer_ended(back, further->applied);
-                    });
+    submit_follow_up(call, statemachine::EndSession{id},
+                     [id, applied](const CallPtr& back, const core::SubmitResult& result) {
+                         const auto* further = std::get_if<core::Executed>(&result);
+                         if (further == nullptr) return answer_ended(back, applied);
+                         const bool more =
+                             std::holds_alternative<statemachine::SessionEnding>(further->outcome);
+                         if (more) return free_the_rest(back, id, further->applied);
+                         answer_ended(back, further->applied);
+                     });
 }
 
 }  // namespace

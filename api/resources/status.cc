@@ -2,7 +2,7 @@
 
 #include "alarms/catalogue.h"
 #include "alarms/legacy/released_texts.h"
-#include "api/access/ledger.h"
+#include "api/access/rate_limiter.h"
 #include "api/access_alarms.h"
 #include "api/durations.h"
 #include "api/json/json.h"
@@ -46,12 +46,12 @@ void write_tls_status(JsonWriter& json, const TlsStatus& tls) {
 void write_access_status(JsonWriter& json, const Call& call) {
     const auto book = call.services.gateway.access();
     if (!book->is_on() || book == statemachine::closed_book()) return;
-    Ledger& ledger = call.services.ledger;
+    RateLimiter& rate_limiter = call.services.rate_limiter;
     json.key("access").open('{').flag("narrowed", book->is_narrowed());
-    json.number("refusals", ledger.refusals)
-        .number("anonymous_requests", ledger.anonymous_requests);
+    json.number("refusals", rate_limiter.refusals)
+        .number("anonymous_requests", rate_limiter.anonymous_requests);
     write_texts(json, "anonymous_addresses",
-                ledger.anonymous_addresses(std::chrono::steady_clock::now()));
+                rate_limiter.anonymous_addresses(std::chrono::steady_clock::now()));
     json.close('}');
 }
 
@@ -126,7 +126,7 @@ Response described(const Call& call, const core::Status& status) {
 }
 
 bool may_read_members(const Call& call) {
-    const auto& rights = call.pass.who.rights;
+    const auto& rights = call.auth.principal.rights;
     return rights != nullptr &&
            rights->allows(statemachine::Realm::members, statemachine::verb::read, {});
 }

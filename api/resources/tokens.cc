@@ -1,4 +1,4 @@
-// Tokens, and invitations of newcomers.
+// These handlers manage access tokens and the invitations of joining members.
 
 #include <algorithm>
 #include <chrono>
@@ -8,6 +8,7 @@
 #include "api/durations.h"
 #include "api/resources/access_change.h"
 #include "api/resources/resources.h"
+#include "api/write/write.h"
 #include "base/complete.h"
 #include "base/duration.h"
 #include "base/hex.h"
@@ -18,11 +19,11 @@ namespace {
 
 constexpr std::chrono::milliseconds invitation_ttl = std::chrono::hours(1);
 
-std::optional<statemachine::TokenId> token_id_from(std::string_view text) {
+std::optional<statemachine::TokenId> parse_token_id(std::string_view text) {
     return text.size() == 16 ? parse_hex(text) : std::nullopt;
 }
 
-std::optional<Problem> read_token_field(const JsonField& field, statemachine::AddToken& into) {
+std::optional<Problem> parse_token_field(const JsonField& field, statemachine::AddToken& into) {
     static_assert(fields_of<statemachine::AddToken> == 6);
     if (field.name != "identity" && field.name != "note" && field.name != "ttl") {
         return bad_field(field.name, "unknown field; valid fields: identity, ttl, note");
@@ -41,26 +42,26 @@ std::optional<Problem> read_token_field(const JsonField& field, statemachine::Ad
         return std::nullopt;
     }
     const bool is_note = field.name == "note";
-    std::string text = tls::without_secrets(field.text);
-    const auto unfit = is_note ? check_label(text) : check_access_name(text);
-    if (unfit) return bad_field(field.name, unfit->why);
+    std::string text = tls::redact_secrets(field.text);
+    const auto invalid = is_note ? check_label(text) : check_access_name(text);
+    if (invalid) return bad_field(field.name, invalid->why);
     (is_note ? into.note : into.identity) = std::move(text);
     return std::nullopt;
 }
 
-// Only the first answer has the secret: nothing keeps it.
+// Only the first response contains the secret, because it is never stored.
 void add_token(const CallPtr& call, statemachine::AddToken change) {
     const std::string token = tls::make_token();
-    const tls::TokenProof proof = tls::proof_of(token).value();
+    const tls::TokenDigest proof = tls::digest_token(token).value();
     change.id = proof.id;
     change.digest = proof.digest_text();
-    call->pass.subject = "token " + hex(proof.id) + " for " + change.identity + change.invites;
+    call->auth.subject = "token " + hex(proof.id) + " for " + change.identity + change.invites;
     execute(call, statemachine::ChangeAccess{change},
             [change, token](const CallPtr& back, const core::Executed& executed) {
                 const auto* changed = std::get_if<statemachine::AccessChanged>(&executed.outcome);
                 if (changed == nullptr) return respond(back, refusal(*back, executed));
                 const bool is_first = changed->token == change.id;
-                if (!is_first) back->pass.subject = "token " + hex(changed->token) + " again";
+                if (!is_first) back->auth.subject = "token " + hex(changed->token) + " again";
                 JsonWriter json;
                 json.open('{').text("id", hex(changed->token));
                 if (is_first) json.text("token", token);
@@ -74,17 +75,17 @@ void add_token(const CallPtr& call, statemachine::AddToken change) {
             });
 }
 
-struct TokensRead {
+struct TokenListing {
     statemachine::Ptr<statemachine::AccessBook> book{};
-    statemachine::TimeMs age_clock{};  // As it would be now.
+    statemachine::TimeMs age_clock{};  // It is extrapolated to the current time.
 };
 
-TokensRead read_tokens(const statemachine::Machine& state, statemachine::TimeMs now) {
-    // While a token can expire, the leader lets no more time pass without a command.
-    constexpr statemachine::DurationMs untold_max = 60'000;
-    const auto untold =
-        std::clamp<statemachine::DurationMs>(now - state.globals().time, 0, untold_max);
-    return {state.access(), age_clock(state.globals()) + untold};
+TokenListing read_tokens(const statemachine::Machine& state, statemachine::TimeMs now) {
+    // While a token can expire, the leader proposes a command at least this often.
+    constexpr statemachine::DurationMs elapsed_max = 60'000;
+    const auto elapsed =
+        std::clamp<statemachine::DurationMs>(now - state.globals().time, 0, elapsed_max);
+    return {state.access(), age_clock(state.globals()) + elapsed};
 }
 
 void write_token(JsonWriter& json, const statemachine::AccessToken& token,
@@ -111,7 +112,7 @@ void create_token(const CallPtr& call) {
         return respond(call, {ProblemCode::malformed_body, "the body " + fields.error().why});
     statemachine::AddToken change;
     for (const JsonField& field : *fields) {
-        if (const auto problem = read_token_field(field, change)) return respond(call, *problem);
+        if (const auto problem = parse_token_field(field, change)) return respond(call, *problem);
     }
     if (change.identity.empty()) return respond(call, bad_field("identity", "is required"));
     add_token(call, std::move(change));
@@ -125,22 +126,22 @@ void invite_member(const CallPtr& call) {
         return respond(call, bad_field("name", "is required and must be the only field"));
     }
     const std::string& name = fields->front().text;
-    if (const auto unfit = check_member_name(name))
-        return respond(call, bad_field("name", unfit->why));
+    if (const auto invalid = check_member_name(name))
+        return respond(call, bad_field("name", invalid->why));
     add_token(call, {.invites = name, .ttl = invitation_ttl.count()});
 }
 
 void list_tokens(const CallPtr& call) {
-    const auto asked = page(*call);
-    if (!asked) return respond(call, asked.error());
-    const auto after = token_id_from(asked->after);
-    if (!asked->after.empty() && !after) return respond(call, foreign_cursor());
+    const auto paging = page(*call);
+    if (!paging) return respond(call, paging.error());
+    const auto after = parse_token_id(paging->after);
+    if (!paging->after.empty() && !after) return respond(call, foreign_cursor());
     read(
         call,
         [&gateway = call->services.gateway](const statemachine::Machine& state) {
             return read_tokens(state, gateway.time());
         },
-        [after, limit = asked->limit](const Call& back, const TokensRead& read) {
+        [after, limit = paging->limit](const Call& back, const TokenListing& read) {
             const auto* identity = back.parameters.find("identity");
             const auto& tokens = read.book->tokens;
             JsonWriter json;
@@ -159,7 +160,7 @@ void list_tokens(const CallPtr& call) {
 }
 
 void revoke_token(const CallPtr& call) {
-    const auto id = token_id_from(call->name);
+    const auto id = parse_token_id(call->name);
     if (!id)
         return respond(call,
                        {ProblemCode::token_not_found,

@@ -6,6 +6,7 @@
 #include "api/resources/key_response.h"
 #include "api/resources/resources.h"
 #include "api/resources/transaction_request.h"
+#include "api/write/write.h"
 #include "base/complete.h"
 
 namespace gavel::api {

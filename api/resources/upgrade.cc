@@ -1,23 +1,23 @@
-// The rise to the newest format level that this member knows.
+// This handler finalises an upgrade to the newest format level that this member supports.
 #include <algorithm>
 #include <chrono>
 
 #include "api/resources/resources.h"
-#include "core/membership/rise_plan.h"
+#include "core/membership/upgrade_plan.h"
 
 namespace gavel::api {
 namespace {
 
 using std::chrono::milliseconds;
 
-constexpr milliseconds look_interval{20};
+constexpr milliseconds upgrade_poll_interval{20};
 // Each member reports once a second.
-constexpr milliseconds reports_patience{2'500};
+constexpr milliseconds reports_timeout{2'500};
 
 struct Upgrade {
     bool dry_run{};
-    milliseconds waited{};             // At least, since the request came.
-    statemachine::FormatLevel from{};  // 0: not known yet.
+    milliseconds waited{};  // At least this much time has passed since the request arrived.
+    statemachine::FormatLevel from{};  // It is 0 until the first status arrives.
     bool has_begun{};
 };
 
@@ -30,20 +30,22 @@ std::string marked_members(const core::Status& status) {
     return names;
 }
 
-// Only a mark outlasts a restart. The CLI of 0.2.0 matches on the prefix "the rise has begun".
-std::string how_far_it_is(const core::Status& status) {
+// Only a level that a data directory has recorded survives a restart. The CLI of 0.2.0 matches on
+// the prefix "the rise has begun".
+std::string upgrade_progress(const core::Status& status) {
     return marked_members(status).empty()
                ? "the rise has begun: no data directory has recorded the new format level yet, so "
                  "retry the request"
                : "the rise has begun: finalising the upgrade continues automatically";
 }
 
-Problem blocked_by(const std::vector<core::Obstacle>& obstacles, const core::Status& status) {
+Problem upgrade_blocked_problem(const std::vector<core::Obstacle>& obstacles,
+                                const core::Status& status) {
     Problem problem{ProblemCode::upgrade_blocked};
     const std::string marked = marked_members(status);
-    // This member's own mark may still wait for room.
+    // This member may still be waiting for disk space to record the level.
     const bool has_begun = !marked.empty() || status.wanted_level > status.format_level;
-    if (has_begun) problem.detail = how_far_it_is(status);
+    if (has_begun) problem.detail = upgrade_progress(status);
     if (!marked.empty())
         problem.detail += ", and " + marked + " can no longer be rolled back to an older version";
     JsonWriter json;
@@ -60,72 +62,72 @@ Problem blocked_by(const std::vector<core::Obstacle>& obstacles, const core::Sta
     return problem;
 }
 
-Problem unfinished_rise(const core::Status& status) {
+Problem upgrade_unfinished_problem(const core::Status& status) {
     std::string unmarked;
     for (const core::MemberView& view : status.members) {
         if (view.marked >= statemachine::newest_level) continue;
         unmarked += (unmarked.empty() ? "; still waiting for: " : ", ") + view.member.name;
     }
     return {.code = ProblemCode::outcome_unknown,
-            .detail = how_far_it_is(status) + unmarked,
+            .detail = upgrade_progress(status) + unmarked,
             .members = ",\"has_begun\":true",
             .safe_to_repeat = true};
 }
 
-Response levels_of(const Upgrade& upgrade) {
+Response upgrade_response(const Upgrade& upgrade) {
     JsonWriter json;
     json.open('{').number("from_level", upgrade.from);
     json.number("format_level", statemachine::newest_level).flag("dry_run", upgrade.dry_run);
     return json_response(200, json.close('}').take());
 }
 
-void go_on_upgrading(const CallPtr& call, Upgrade upgrade);
+void poll_upgrade(const CallPtr& call, Upgrade upgrade);
 
-void look_again_soon(const CallPtr& call, Upgrade upgrade) {
-    upgrade.waited += look_interval;
+void schedule_upgrade_poll(const CallPtr& call, Upgrade upgrade) {
+    upgrade.waited += upgrade_poll_interval;
     call->watching =
-        call->services.mailbox.after(look_interval, [upgrade, weak = std::weak_ptr(call)] {
-            if (const auto again = weak.lock()) go_on_upgrading(again, upgrade);
+        call->services.mailbox.after(upgrade_poll_interval, [upgrade, weak = std::weak_ptr(call)] {
+            if (const auto again = weak.lock()) poll_upgrade(again, upgrade);
         });
 }
 
-void go_on_upgrading(const CallPtr& call, Upgrade upgrade) {
+void poll_upgrade(const CallPtr& call, Upgrade upgrade) {
     look_at_status(call, [upgrade](const CallPtr& back, const core::Status& status) mutable {
         const milliseconds waited = upgrade.waited;
         if (upgrade.from == 0) upgrade.from = status.format_level;
         if (status.format_level == statemachine::newest_level) {
-            return back->respond(levels_of(upgrade));
+            return back->respond(upgrade_response(upgrade));
         }
         const auto timeout = back->services.options.request_timeout;
         if (upgrade.has_begun) {
-            const bool is_late = waited >= reports_patience + timeout || status.is_stopping;
-            return is_late ? respond(back, unfinished_rise(status))
-                           : look_again_soon(back, upgrade);
+            const bool is_late = waited >= reports_timeout + timeout || status.is_stopping;
+            return is_late ? respond(back, upgrade_unfinished_problem(status))
+                           : schedule_upgrade_poll(back, upgrade);
         }
         if (status.is_stopping) {
             return respond(back,
                            to_problem(core::Failure{core::Failure::Kind::shutting_down}, false));
         }
-        const auto obstacles = core::obstacles_to_rise(status, waited);
-        if (waited < reports_patience &&
-            std::ranges::any_of(obstacles, &core::Obstacle::may_pass)) {
-            return look_again_soon(back, upgrade);
+        const auto obstacles = core::obstacles_to_upgrade(status, waited);
+        if (waited < reports_timeout && std::ranges::any_of(obstacles, &core::Obstacle::may_pass)) {
+            return schedule_upgrade_poll(back, upgrade);
         }
-        if (!obstacles.empty()) return respond(back, blocked_by(obstacles, status));
-        if (upgrade.dry_run) return back->respond(levels_of(upgrade));
+        if (!obstacles.empty()) return respond(back, upgrade_blocked_problem(obstacles, status));
+        if (upgrade.dry_run) return back->respond(upgrade_response(upgrade));
         back->services.gateway.begin_rise();
         upgrade.has_begun = true;
-        look_again_soon(back, upgrade);
+        schedule_upgrade_poll(back, upgrade);
     });
 }
 
-// This member may be the one that is cut off. So it advises nothing, and another may be asked.
-void name_who_is_missing(const CallPtr& call, core::Failure failure) {
+// This member may be the one that is cut off, so the response gives no advice and the client may
+// try another member.
+void respond_with_unreachable_members(const CallPtr& call, core::Failure failure) {
     if (failure.kind != core::Failure::Kind::no_leader)
         return respond(call, to_problem(failure, false));
     look_at_status(call, [failure](const CallPtr& back, const core::Status& status) {
         Problem problem = to_problem(failure, false);
-        for (const core::Obstacle& each : core::obstacles_to_rise(status, reports_patience)) {
+        for (const core::Obstacle& each : core::obstacles_to_upgrade(status, reports_timeout)) {
             if (each.code == "not-in-touch") problem.detail += "; " + each.detail;
         }
         respond(back, problem);
@@ -137,14 +139,14 @@ void name_who_is_missing(const CallPtr& call, core::Failure failure) {
 void upgrade(const CallPtr& call) {
     const auto dry_run = call->parameters.flag("dry_run");
     if (!dry_run) return respond(call, dry_run.error());
-    // After this read the member knows of every member that was added before the call.
+    // After this read, the member knows every member that was added before the request.
     query(
         call, core::ReadOptions{.timeout = call->services.options.request_timeout},
         [](const statemachine::Machine&) { return true; },
         [dry_run = *dry_run](const CallPtr& back, bool, std::uint64_t) {
-            go_on_upgrading(back, {.dry_run = dry_run});
+            poll_upgrade(back, {.dry_run = dry_run});
         },
-        name_who_is_missing);
+        respond_with_unreachable_members);
 }
 
 }  // namespace gavel::api

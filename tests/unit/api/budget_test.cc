@@ -5,7 +5,7 @@
 #include <boost/asio/post.hpp>
 #include <string>
 
-#include "api/server/chores.h"
+#include "api/server/sliced_task_queue.h"
 #include "tests/unit/api/desk.h"
 
 namespace gavel::api {
@@ -16,8 +16,8 @@ constexpr std::size_t mebibyte = 1U << 20U;
 TEST(Budget, RefusesTheLargestFirstAndTheSmallNever) {
     Budget budget(mebibyte);
     auto first = budget.take(mebibyte);
-    EXPECT_FALSE(budget.has_room_for(Budget::modest_bytes + 1));
-    EXPECT_TRUE(budget.has_room_for(Budget::modest_bytes));
+    EXPECT_FALSE(budget.has_room_for(Budget::medium_bytes + 1));
+    EXPECT_TRUE(budget.has_room_for(Budget::medium_bytes));
 
     auto second = budget.hold(std::string(mebibyte, 'x'));
     EXPECT_FALSE(budget.has_room_for(Budget::small_bytes + 1));
@@ -103,13 +103,13 @@ TEST(LargeAnswers, AreNotMadeForAClientThatHasGone) {
     EXPECT_FALSE(call->answer);
 }
 
-TEST(Chores, LetTheThreadServeOthersBetweenThem) {
+TEST(SlicedTaskQueue, LetTheThreadServeOthersBetweenThem) {
     boost::asio::io_context context;
-    Chores chores(context);
+    SlicedTaskQueue chores(context);
     std::string order;
     const auto long_chore = [&] {
         boost::asio::post(context, [&] { order += 'r'; });
-        const auto end = std::chrono::steady_clock::now() + Chores::slice;
+        const auto end = std::chrono::steady_clock::now() + SlicedTaskQueue::slice;
         while (std::chrono::steady_clock::now() < end) {
         }
         order += 'C';

@@ -5,13 +5,13 @@
 
 namespace gavel::api {
 
-struct PageFile {
+struct WebUiFile {
     std::string_view name{};
     std::string_view type{};
     std::string_view text{};
 };
 
-// Made by api/embed_page.py from the files in api/ui/.
-std::span<const PageFile> page_files();
+// The build generates this function from the files in api/ui/, with api/embed_ui.py.
+std::span<const WebUiFile> web_ui_files();
 
 }  // namespace gavel::api

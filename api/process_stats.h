@@ -5,18 +5,18 @@
 
 namespace gavel::api {
 
-// What this process takes of its machine.
-struct ProcessUse {
+// The resource usage of this process, for the metrics.
+struct ProcessStats {
     double cpu_seconds{};
     std::uint64_t resident_bytes{};
     std::uint64_t virtual_bytes{};
-    std::uint64_t started_at{};  // In seconds since 1970.
+    std::uint64_t started_at{};  // The unit is seconds since 1970.
     std::uint64_t open_files{};
     std::uint64_t open_files_max{};
     std::uint64_t threads{};
 };
 
-// None: /proc cannot be read.
-std::optional<ProcessUse> use_of_this_process();
+// Returns nothing if /proc cannot be read.
+std::optional<ProcessStats> read_process_stats();
 
 }  // namespace gavel::api

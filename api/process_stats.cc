@@ -1,4 +1,4 @@
-#include "api/process_use.h"
+#include "api/process_stats.h"
 
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -14,24 +14,27 @@
 namespace gavel::api {
 namespace {
 
-// Alerts on restarts compare it, so it must not move with the clock.
+// The time is taken once, because alerts on restarts compare it and it must not move with the
+// clock.
 const std::time_t process_started_at = std::time(nullptr);
 
 std::uint64_t count_open_files() {
-    constexpr const char* folder = "/proc/self/fd";
-    // Since Linux 6.2 the size is the count. A listing takes long with many clients.
-    struct stat told {};
-    if (::stat(folder, &told) == 0 && told.st_size > 0)
-        return static_cast<std::uint64_t>(told.st_size);
+    constexpr const char* directory = "/proc/self/fd";
+    // Since Linux 6.2 the directory's size is the number of open files. Listing it is slow with
+    // many clients.
+    struct stat info {};
+    if (::stat(directory, &info) == 0 && info.st_size > 0)
+        return static_cast<std::uint64_t>(info.st_size);
     std::error_code error;
     std::uint64_t count = 0;
-    for (std::filesystem::directory_iterator at(folder, error); !error && at != end(at);
+    for (std::filesystem::directory_iterator at(directory, error); !error && at != end(at);
          at.increment(error))
         ++count;
-    return count > 0 ? count - 1 : 0;  // The listing has one itself.
+    return count > 0 ? count - 1 : 0;  // The listing itself has one file open.
 }
 
-// Numbered as in proc(5). The second field is a name, which may hold anything.
+// The fields are numbered as in proc(5). The second is the process name, which may contain any
+// character.
 using StatFields = std::array<std::string, 25>;
 std::optional<StatFields> read_stat() {
     std::string line;
@@ -44,12 +47,12 @@ std::optional<StatFields> read_stat() {
 
 }  // namespace
 
-std::optional<ProcessUse> use_of_this_process() {
+std::optional<ProcessStats> read_process_stats() {
     const auto fields = read_stat();
     rlimit files{};
     if (!fields || ::getrlimit(RLIMIT_NOFILE, &files) != 0) return std::nullopt;
     const auto number = [&](std::size_t field) { return std::stoull(fields->at(field)); };
-    return ProcessUse{
+    return ProcessStats{
         .cpu_seconds = static_cast<double>(number(14) + number(15)) /
                        static_cast<double>(::sysconf(_SC_CLK_TCK)),
         .resident_bytes = number(24) * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE)),

@@ -1,4 +1,4 @@
-// What a client is told of a change of members that is decided.
+// These functions respond to a membership change that has been committed.
 #include <algorithm>
 #include <chrono>
 
@@ -14,7 +14,7 @@ using statemachine::Member;
 using statemachine::MemberNumber;
 using statemachine::MembersChanged;
 
-constexpr std::chrono::milliseconds settle_interval{10};
+constexpr std::chrono::milliseconds settle_poll_interval{10};
 
 void write_members(JsonWriter& json, const core::Status& status) {
     static_assert(fields_of<Member> == 6);
@@ -32,9 +32,9 @@ void write_members(JsonWriter& json, const core::Status& status) {
     json.close(']');
 }
 
-// All that a newcomer needs in order to come.
-Response added(const Call& call, const core::Status& status, const MembersChanged& changed,
-               bool joins) {
+// The response contains everything that the new member needs in order to join.
+Response member_added_response(const Call& call, const core::Status& status,
+                               const MembersChanged& changed, bool joins) {
     const auto& members = status.epochs.back().members;
     static_assert(fields_of<MembersChanged> == 3);
     const MemberNumber id = changed.added.at(0);
@@ -49,9 +49,9 @@ Response added(const Call& call, const core::Status& status, const MembersChange
     json.number("epoch", changed.epoch).number("from_slot", changed.first_slot);
     json.text("cluster_id", status.cluster_id).number("alpha", status.alpha);
     json.number("format_level", status.format_level);
-    if (call.pass.is_judged) json.flag("access_control", true);
+    if (call.auth.is_enforced) json.flag("access_control", true);
     json.text("initial_cluster", status.initial_cluster);
-    // Only a member that joins is told these, as each of its handshakes would tell it.
+    // Only a joining member receives the incarnations, which its handshakes would give it anyway.
     if (joins) {
         json.key("directories").open('[');
         for (const Member& other : members) {
@@ -71,8 +71,8 @@ bool is_settled(const core::Status& status, statemachine::Revision first_slot) {
     return status.settled + 1 >= first_slot;
 }
 
-void write_who_is_awaited(JsonWriter& json, const core::Status& status,
-                          const MembersChanged& changed) {
+void write_awaited_members(JsonWriter& json, const core::Status& status,
+                           const MembersChanged& changed) {
     json.key("still_needed").open('[');
     for (const auto& removed : status.removed) {
         if (is_settled(status, removed.first_slot)) continue;
@@ -80,22 +80,23 @@ void write_who_is_awaited(JsonWriter& json, const core::Status& status,
     }
     json.close(']').key("behind").open('[');
     for (const Member& member : status.epochs.back().members) {
-        const bool has_it = std::ranges::any_of(status.members, [&](const core::MemberView& view) {
-            return view.member.id == member.id && view.durable + 1 >= changed.first_slot;
-        });
-        if (has_it || member.role != statemachine::Role::voter) continue;
+        const bool is_caught_up =
+            std::ranges::any_of(status.members, [&](const core::MemberView& view) {
+                return view.member.id == member.id && view.durable + 1 >= changed.first_slot;
+            });
+        if (is_caught_up || member.role != statemachine::Role::voter) continue;
         json.open('{').number("member_id", member.id).text("name", member.name).close('}');
     }
     json.close(']');
 }
 
-Response members_changed(const core::Status& status, const MembersChanged& changed) {
+Response members_changed_response(const core::Status& status, const MembersChanged& changed) {
     const bool governs = is_settled(status, changed.first_slot);
     JsonWriter json;
     json.open('{').number("epoch", changed.epoch).number("from_slot", changed.first_slot);
     json.flag("governs", governs);
     write_members(json, status);
-    if (!governs) write_who_is_awaited(json, status, changed);
+    if (!governs) write_awaited_members(json, status, changed);
     return json_response(governs ? 200 : 202, json.close('}').take());
 }
 
@@ -103,11 +104,12 @@ Response members_changed(const core::Status& status, const MembersChanged& chang
 
 void answer_added(const CallPtr& call, const MembersChanged& changed, bool joins) {
     with_status(call, [changed, joins](const Call& back, const core::Status& status) {
-        return added(back, status, changed, joins);
+        return member_added_response(back, status, changed, joins);
     });
 }
 
-// What the old set chose stands with its quorum alone, until a majority of the new set has it.
+// Until a majority of the new members has them, earlier commands are stored only on a quorum of the
+// old members.
 void answer_once_settled(const CallPtr& call, const MembersChanged& changed,
                          std::chrono::steady_clock::time_point since,
                          std::optional<core::Failure> instead) {
@@ -117,9 +119,9 @@ void answer_once_settled(const CallPtr& call, const MembersChanged& changed,
         const bool is_late =
             std::chrono::steady_clock::now() - since >= back->services.options.request_timeout;
         if (settled || is_late || status.is_stopping)
-            return back->respond(members_changed(status, changed));
+            return back->respond(members_changed_response(status, changed));
         back->watching =
-            back->services.mailbox.after(settle_interval, [=, weak = std::weak_ptr(back)] {
+            back->services.mailbox.after(settle_poll_interval, [=, weak = std::weak_ptr(back)] {
                 if (const auto again = weak.lock())
                     answer_once_settled(again, changed, since, instead);
             });

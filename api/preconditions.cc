@@ -1,4 +1,4 @@
-#include "api/conditions.h"
+#include "api/preconditions.h"
 
 #include <algorithm>
 #include <span>
@@ -6,15 +6,16 @@
 
 #include "api/http.h"
 #include "api/resources/resources.h"
+#include "api/write/deduplication.h"
 
 namespace gavel::api {
 namespace {
 
 using statemachine::Machine;
 
-// A program may put its lock into each of its requests. Those that only keep or let go of what is
-// its own are done all the same, or the lock would stay.
-bool needs_no_lock(const Call& call, const Route& route) {
+// A client may add its lock to every request. Requests that only renew or release the client's own
+// resources are executed anyway; otherwise the lock could not be released.
+bool ignores_lock_header(const Call& call, const Route& route) {
     if (route.handle == release_lock) {
         const auto force = call.parameters.flag("force");
         return !force || !*force;
@@ -22,25 +23,28 @@ bool needs_no_lock(const Call& call, const Route& route) {
     return route.handle == end_session || route.handle == keep_session_alive;
 }
 
-// Why a write is not done that has this field; empty: it is, or the field does not matter to it.
-std::string_view why_refused(const Header& field, const Call& call, const Route& route) {
-    // Some of them only answers have: a program may send back what it read.
+// Returns why a write with this header is rejected, or an empty text if the header is supported or
+// irrelevant.
+std::string_view unsupported_header_reason(const Header& field, const Call& call,
+                                           const Route& route) {
+    // Some of these are response headers, but a client may send back what it has read.
     constexpr std::string_view known[] = {
         "gavel-author",          "gavel-reason", "gavel-revision", "gavel-version",
         "gavel-create-revision", "gavel-leader", "gavel-partial"};
     const std::string_view name = field.name;
     if (among(route.conditions, name)) return {};
     if (name == "gavel-lock") {
-        if (needs_no_lock(call, route)) return {};
+        if (ignores_lock_header(call, route)) return {};
         return "Gavel-Lock is supported only on key writes, transactions and rollbacks";
     }
-    // Without entity tags it only asks that there is something: see handle().
+    // Without entity tags, the header only requires that the resource exists; see
+    // dispatch_to_handler().
     if (name == "if-match" && field.value == "*") return {};
     if (name == "if-match" || name == "if-none-match") {
         return "If-Match and If-None-Match are supported only on writes of a single key; in a "
                "transaction, put the conditions in \"if\"";
     }
-    // RFC 9110, section 13.1.4: where there is an If-Match, that counts alone.
+    // RFC 9110, section 13.1.4, says to ignore this header if the request also has If-Match.
     if (name == "if-unmodified-since" && call.request.header("if-match") == nullptr) {
         return "If-Unmodified-Since is not supported, because its resolution of one second is too "
                "coarse; use If-Match";
@@ -59,9 +63,9 @@ std::string_view why_refused(const Header& field, const Call& call, const Route&
     return {};
 }
 
-// Schemas and quotas may be there or not, all else that is written to without a condition always
-// is.
-bool has_rule(const Machine& state, const Route& route, const std::string& prefix) {
+// Only schemas and quotas can be absent. Every other resource that takes no precondition always
+// exists.
+bool has_schema_or_quota(const Machine& state, const Route& route, const std::string& prefix) {
     if (route.handle == set_schema) {
         return std::ranges::any_of(state.schemas(),
                                    [&](const auto& schema) { return schema->prefix == prefix; });
@@ -73,11 +77,11 @@ bool has_rule(const Machine& state, const Route& route, const std::string& prefi
 
 }  // namespace
 
-std::optional<Problem> refuse_conditions(const Call& call, const Route& route) {
-    // A read does no harm, and a keep-alive writes nothing.
+std::optional<Problem> reject_unsupported_preconditions(const Call& call, const Route& route) {
+    // Ignoring a precondition is harmless for a read, and a keep-alive writes nothing.
     if (route.method == Method::get || route.handle == keep_session_alive) return std::nullopt;
     for (const auto& field : call.request.headers) {
-        const auto why = why_refused(field, call, route);
+        const auto why = unsupported_header_reason(field, call, route);
         if (!why.empty()) return Problem{ProblemCode::unsupported_header, std::string(why)};
     }
     return std::nullopt;
@@ -93,22 +97,24 @@ Problem nothing_to_replace() {
             ",\"revision\":0"};
 }
 
-void handle(const CallPtr& call, const Route& route) {
+void dispatch_to_handler(const CallPtr& call, const Route& route) {
     const bool may_create = route.method == Method::put && route.capture == Route::Capture::prefix;
     if (!may_create || call->request.header("if-match") == nullptr) return route.handle(call);
-    if (const auto problem = bad_idempotency_key(*call)) return respond(call, *problem);
-    const auto only_checks = call->parameters.flag("check");
-    if (only_replaces(*call) && !(only_checks && *only_checks)) return route.handle(call);
-    // At level 1 their commands know no condition, and a check has no command.
+    if (const auto problem = validate_idempotency_key(*call)) return respond(call, *problem);
+    const auto check_only = call->parameters.flag("check");
+    if (only_replaces(*call) && !(check_only && *check_only)) return route.handle(call);
+    // The state is read first, because level 1 commands have no such condition and a check has no
+    // command.
     query(
         call, core::ReadOptions{.timeout = call->services.options.request_timeout},
         [&route, prefix = call->name](const Machine& state) {
-            return has_rule(state, route, prefix);
+            return has_schema_or_quota(state, route, prefix);
         },
-        [&route](const CallPtr& back, bool is_there, std::uint64_t) {
-            if (is_there) return route.handle(back);
-            // What the first try set may have been removed since: the resource knows its answer.
-            answer_if_repeated(
+        [&route](const CallPtr& back, bool exists, std::uint64_t) {
+            if (exists) return route.handle(back);
+            // The first attempt may have set something that has since been removed. The handler
+            // then repeats its first response.
+            respond_if_repeated(
                 back,
                 [&route](const CallPtr& again, const core::Executed& executed) {
                     if (executed.repeated) return route.handle(again);

@@ -1,0 +1,94 @@
+#include "api/write/write.h"
+
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <variant>
+
+#include "api/access/authorisation.h"
+#include "api/resources/resources.h"
+#include "api/write/validation.h"
+
+namespace gavel::api {
+namespace {
+
+// Takes one command through the stages, in the order of the methods below. It is owned by the
+// callback of the stage that is in progress, and used only on the call's HTTP thread.
+class Write : public std::enable_shared_from_this<Write> {
+public:
+    Write(CallPtr call, statemachine::Command&& command, Finish finish)
+        : call_(std::move(call)), command_(std::move(command)), finish_(std::move(finish)) {}
+
+    // Stage 1 keeps forbidden commands out of the log. It responds to a denial itself.
+    void authorise() {
+        if (precheck_command(*call_, command_)) return on_authorised();
+        recheck_command(call_, command_,
+                        [self = shared_from_this()](const CallPtr&) { self->on_authorised(); });
+    }
+
+private:
+    static constexpr unsigned schema_retries_max = 8;
+
+    void on_authorised() {
+        // No schema applies to a command without values, so it skips stage 2 and is never retried.
+        if (!stores_values(command_))
+            return submit_once(call_, std::move(command_), std::move(finish_));
+        deadline_ = std::chrono::steady_clock::now() + call_->services.options.request_timeout;
+        validate(ValidationAttempt::first);
+    }
+
+    // Stage 2 also records in the command which schemas it used.
+    void validate(ValidationAttempt attempt) {
+        validate_values(call_, command_, deadline_, attempt,
+                        [self = shared_from_this()](const std::optional<Problem>& violation) {
+                            self->deduplicate(violation);
+                        });
+    }
+
+    // Stage 3 sees invalid commands too, because a retry must get the response of its first attempt
+    // even if the schema has changed since.
+    void deduplicate(const std::optional<Problem>& violation) {
+        if (violation) return reject_unless_repeated(call_, command_, *violation, finish_);
+        submit_once(call_, command_,
+                    [self = shared_from_this()](const CallPtr&, const core::Executed& executed) {
+                        self->on_executed(executed);
+                    });
+    }
+
+    void on_executed(const core::Executed& executed) {
+        if (!std::holds_alternative<statemachine::SchemaChanged>(executed.outcome))
+            return finish_(call_, executed);
+        if (std::chrono::steady_clock::now() >= deadline_ || retries_ == schema_retries_max)
+            return respond(call_, to_problem(executed.outcome));
+        // This member has applied the command, so it now knows the schemas that rejected it.
+        ++retries_;
+        validate(ValidationAttempt::retry);
+    }
+
+    CallPtr call_;
+    statemachine::Command command_;
+    Finish finish_;
+    Deadline deadline_{};
+    unsigned retries_ = 0;
+};
+
+}  // namespace
+
+void execute(const CallPtr& call, statemachine::Command command, Finish finish) {
+    if (const auto problem = validate_idempotency_key(*call)) return respond(call, *problem);
+    record_fingerprint(*call, command);
+    std::make_shared<Write>(call, std::move(command), std::move(finish))->authorise();
+}
+
+Finish finish_with(Render render) {
+    return [render](const CallPtr& call, const core::Executed& executed) {
+        call->respond(render(*call, executed));
+    };
+}
+
+void execute(const CallPtr& call, statemachine::Command command, Render render) {
+    execute(call, std::move(command), finish_with(render));
+}
+
+}  // namespace gavel::api

@@ -1,0 +1,27 @@
+#pragma once
+
+#include "api/call.h"
+#include "api/write/deduplication.h"
+#include "statemachine/commands.h"
+
+// The write path. A handler parses its request into a command and calls execute(), which passes the
+// command through three stages on the call's HTTP thread:
+//
+//   1. Authorisation (api/access/authorisation.h, reauthorisation.h): may the caller do this?
+//   2. Schema validation (validation.h): do the values that it stores match their schemas?
+//   3. Deduplication (deduplication.h): the command is submitted under its Idempotency-Key.
+//
+// This member's state may lag, so the state machine has the last word in each stage. It authorises
+// the caller again, checks that the same schemas still apply, and recognises the idempotency key.
+namespace gavel::api {
+
+// Executes the command. The stages respond to failures, denials and schema violations, and `finish`
+// responds to every other outcome.
+void execute(const CallPtr& call, statemachine::Command command, Finish finish);
+
+// These serve a handler that can build its response from the outcome alone.
+using Render = Response (*)(const Call& call, const core::Executed& executed);
+Finish finish_with(Render render);
+void execute(const CallPtr& call, statemachine::Command command, Render render);
+
+}  // namespace gavel::api
