@@ -10,7 +10,7 @@ TYPES = {'.html': 'text/html', '.css': 'text/css', '.js': 'text/javascript'}
 
 def row(file: Path) -> str:
     text = file.read_text(encoding='utf-8')
-    return f'    {{"{file.name}", "{TYPES[file.suffix]}; charset=utf-8", R"web_ui({text})web_ui"}},\n'
+    return f'    {{"{file.name}", "{TYPES[file.suffix]}; charset=utf-8", R"ui({text})ui"}},\n'
 
 
 def main(out: str, *files: str) -> None:
