@@ -8,22 +8,23 @@
 #include "cli/context.h"
 #include "cli/output/render.h"
 
-// What the commands of access control share.
+// The access control commands share these helpers.
 namespace gavel::cli {
 
-// "/v1/access/policies/NAME", and "?now=true".
+// Returns a target such as "/v1/access/policies/NAME", with "?now=true" if `now` is set.
 std::string access_target(const std::string& table, const std::string& name, bool now = false);
 
-// Prints the answer to a change in the format asked for. `done` begins the line for people.
+// Prints the response to a change in the requested format. In table format, the line starts with
+// `done`.
 int tell_change(const Context& context, const nlohmann::json& answer, const std::string& done);
 int send_change(const Context& context, const Call& call, const std::string& done);
 int list_table(const Context& context, const std::string& target, const std::string& member,
                const std::vector<Column>& columns, const std::string& name);
 int show_document(const Context& context, const std::string& target);
 
-// The elements of a list of texts, with commas between.
+// Joins the strings in a JSON array with commas.
 std::string joined_texts(const nlohmann::json& object, const std::string& member);
-// As the options of gavel policy set write it: "config app/=read,write".
+// Formats a rule as in the options of `gavel policy set`: "config app/=read,write".
 std::string rule_text(const nlohmann::json& rule);
 
 }  // namespace gavel::cli

@@ -1,4 +1,4 @@
-// gavel access: the switch, who the caller is, and what somebody may do.
+// `gavel access` enables access control, shows the caller's identity and checks permissions.
 
 #include <CLI/CLI.hpp>
 #include <memory>
@@ -34,10 +34,10 @@ int enable_access(const Context& context) {
     return exit_success;
 }
 
-// Each member knows only its own callers.
+// All members are queried, because each one knows only its own clients.
 void add_anonymous_callers(const Context& context, nlohmann::json& told) {
     constexpr std::chrono::seconds patience{2};
-    // At the members' ports this caller would count as anonymous itself.
+    // At the members' TCP ports, this caller would itself count as anonymous.
     const auto& credentials = context.endpoints.front().credentials;
     const bool has_no_proof =
         text_of(told, "proof") == "socket" && !(credentials && credentials->has_certificate());
@@ -64,7 +64,7 @@ int access_status(const Context& context) {
     auto told = call_json(client, {.target = "/v1/access"});
     if (!told) return context.fail(told.error());
     const bool is_on = told->value("enabled", false);
-    // Else the survey itself would count as anonymous, or be refused.
+    // For other callers, the survey would itself count as anonymous or be rejected.
     if (is_on && told->value("operator", false)) add_anonymous_callers(context, *told);
     if (context.format == Format::value) {
         context.out << printable(text_of(*told, "identity")) << '\n';

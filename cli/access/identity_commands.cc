@@ -14,12 +14,12 @@ struct IdentityOptions {
     std::string name{};
     std::vector<std::string> policies{};
     std::vector<std::string> certificates{};
-    nlohmann::json limits = nlohmann::json::object();  // Null: that one goes.
+    nlohmann::json limits = nlohmann::json::object();  // A null value removes that limit.
     bool has_no_policies{};
     bool has_no_certificates{};
     bool now{};
 
-    // RFC 7386.
+    // Returns a JSON merge patch (RFC 7386).
     nlohmann::json as_patch() const {
         nlohmann::json patch{{"limits", limits}};
         if (has_no_policies || !policies.empty()) patch["policies"] = policies;
@@ -66,7 +66,7 @@ int list_identities(const Context& context) {
                       "name");
 }
 
-// What is not named stays, also if another operator changes it meanwhile.
+// Settings that are not given are kept, even if another operator changes them concurrently.
 int set_identity(const Context& context, const IdentityOptions& options) {
     const nlohmann::json patch = options.as_patch();
     if (const auto failure = check_utf8(patch)) return context.fail(*failure);

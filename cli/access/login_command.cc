@@ -1,4 +1,4 @@
-// gavel login: keeps a token for a named cluster, and names the cluster if it is new.
+// `gavel login` saves a token for a named cluster, and defines the cluster if it is new.
 
 #include <sys/stat.h>
 #include <termios.h>
@@ -47,7 +47,7 @@ Result<std::string, ConfigError> read_typed_token(const Context& context) {
 }
 
 std::optional<Complaint> write_private(const std::filesystem::path& path, const std::string& text) {
-    std::error_code unknown;  // Making the file names the cause.
+    std::error_code unknown;  // Creating the file reports any error.
     std::filesystem::create_directories(path.parent_path().parent_path(), unknown);
     ::mkdir(path.parent_path().c_str(), 0700);
     auto file = AtomicFile::make(path);

@@ -19,7 +19,7 @@ struct PolicyOptions {
     bool now{};
 };
 
-// A name may hold '=', a verb does not.
+// The last '=' is the separator, because a name may contain '=' but a verb cannot.
 nlohmann::json rule_from(const std::string& realm, const std::string& text) {
     const auto equals = text.rfind('=');
     if (equals == std::string::npos) {

@@ -1,4 +1,4 @@
-// gavel token, and gavel member invite.
+// This file implements `gavel token` and `gavel member invite`.
 
 #include <CLI/CLI.hpp>
 #include <memory>
@@ -21,19 +21,21 @@ namespace gavel::cli {
 namespace {
 
 struct TokenOptions {
-    std::string name{};  // Of an identity, a newcomer or a token.
+    std::string name{};  // This names an identity, a joining member or a token.
     std::optional<std::chrono::milliseconds> ttl{};
     std::string note{};
     std::string file{};
     bool now{};
 };
 
-// The first answer alone has the secret. If that was lost, its token is of use to nobody.
+// Only the first response contains the secret. If it was lost, its token is useless and is
+// replaced.
 Result<nlohmann::json, Failure> ask_for_token(const Context& context, Client& client,
                                               const Call& call) {
     auto made = call_json(client, call);
     if (!made || made->contains("token")) return made;
-    // The new one first, for the lost one may be the last operator's only proof.
+    // The new token is created first, because the lost one may be the last operator's only
+    // credential.
     const std::string lost = text_of(*made, "id");
     made = call_json(client, call);
     if (!client.call({.method = "DELETE", .target = access_target("tokens", lost)})) {
@@ -51,7 +53,7 @@ Result<nlohmann::json, Failure> ask_for_token(const Context& context, Client& cl
 int make_and_show_token(const Context& context, const std::string& target,
                         const nlohmann::json& body, const std::string& path) {
     if (const auto failure = check_utf8(body)) return context.fail(*failure);
-    // First, so that no token is made that cannot be kept.
+    // The file is opened first, so that no token is created that cannot be saved.
     std::optional<AtomicFile> file;
     if (!path.empty() && path != "-") {
         auto opened = AtomicFile::make(path);
@@ -113,7 +115,7 @@ int list_tokens(const Context& context, const std::string& identity) {
 }
 
 int revoke_token(const Context& context, const TokenOptions& options) {
-    // Whoever has found a token that leaked has the whole of it at hand.
+    // The whole token is accepted, because that is what a user has after finding a leaked one.
     const auto proof = tls::digest_token(options.name);
     const std::string id = proof ? hex(proof->id) : options.name;
     return send_change(

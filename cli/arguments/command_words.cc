@@ -14,8 +14,8 @@ namespace {
 
 using Words = std::vector<std::string>;
 
-// What people type who know other tools. Each counts in a group that has the second, and lacks the
-// first.
+// Users of other tools type these aliases. Each applies in a group that has the second name but not
+// the first.
 constexpr std::array<std::pair<std::string_view, std::string_view>, 13> aliases{{
     {"list", "ls"},
     {"remove", "rm"},
@@ -36,7 +36,7 @@ std::vector<const CLI::App*> commands_of(const CLI::App& group) {
     return group.get_subcommands([](const CLI::App*) { return true; });
 }
 
-// Null: there is none.
+// Returns null if there is no such command.
 const CLI::App* find_command(const CLI::App& group, std::string_view word) {
     const auto commands = commands_of(group);
     const auto called = [&](std::string_view name) -> const CLI::App* {
@@ -58,7 +58,7 @@ bool takes_value(const CLI::App& command, const std::string& word) {
     return false;
 }
 
-// Where the next word stands that is neither an option nor its value.
+// Returns the index of the next word that is neither an option nor an option's value.
 std::size_t find_word(const CLI::App& command, const Words& words, std::size_t from) {
     while (from < words.size() && words[from].starts_with('-'))
         from += takes_value(command, words[from]) ? 2 : 1;
@@ -105,7 +105,7 @@ CommandWords cut_at(Words words, std::size_t end_of_own, std::size_t begin_of_co
     return cut;
 }
 
-// `from`: the first word behind the command's name.
+// `from` is the index of the first word after the command's name.
 Result<CommandWords, Complaint> cut_off_child(const CLI::App& command, Words words,
                                               std::size_t from) {
     const std::string& name = command.get_name();
@@ -146,7 +146,7 @@ Result<CommandWords, Complaint> read_command_words(const CLI::App& app, Words wo
                 words.emplace_back("version");
                 return CommandWords{.own = std::move(words)};
             }
-            // The parser names an option that it does not know, or that lacks its value.
+            // The parser reports an option that is unknown or lacks its value.
             const bool is_bare = std::ranges::none_of(
                 words, [](const std::string& word) { return word.starts_with('-'); });
             if (is_bare) words.emplace_back("--help");
@@ -167,7 +167,7 @@ Result<CommandWords, Complaint> read_command_words(const CLI::App& app, Words wo
         names.push_back(command->get_name());
     }
     if (wants_help) {
-        // Whatever else stands there must not be run.
+        // The other words are dropped, so that nothing is executed.
         names.emplace_back("--help");
         return CommandWords{.own = std::move(names)};
     }

@@ -11,7 +11,7 @@ namespace {
 
 using HelpEntry = std::pair<std::string_view, std::string_view>;
 
-// Each heading of `gavel --help` with its commands.
+// Each entry is a heading of `gavel --help` with its commands.
 constexpr std::array command_groups{
     HelpEntry{"Key commands", "get put rm ls edit txn watch history diff rollback"},
     HelpEntry{"Lock and session commands", "lock locks session"},

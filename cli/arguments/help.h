@@ -7,13 +7,13 @@
 
 namespace gavel::cli {
 
-// The output of --help for one command, or for the whole tool if `command` is the root.
+// Returns the output of --help for one command, or for the whole tool if `command` is the root.
 std::string help_text(const CommandNode& command);
 
-// Example command lines for the command with this path, one per line. Empty if there are none.
+// Returns the examples for the command with this path, one per line, or an empty string.
 std::string_view examples_of(std::string_view path);
 
-// How to restore a backup. gaveld does that, but users look for it in gavel.
+// This text explains how to restore a backup. gaveld does that, but users look for it in gavel.
 inline constexpr std::string_view restore_instructions =
     "To restore a backup, create a new cluster from it with gaveld:\n"
     "  1. Permanently stop all members of the old cluster.\n"

@@ -10,7 +10,7 @@ namespace {
 
 struct Hint {
     std::string_view command;
-    std::string_view word;  // The subcommand or option; empty matches any.
+    std::string_view word;  // This is the subcommand or option. An empty word matches any.
     std::string_view text;
 };
 

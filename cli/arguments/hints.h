@@ -10,14 +10,14 @@
 
 namespace gavel::cli {
 
-// A command line that the user can paste into a shell. It repeats the connection options of this
-// run, so it reaches the same cluster with the same credentials.
+// Returns a command line that the user can paste into a shell. It repeats the connection options of
+// this run, so it reaches the same cluster with the same credentials.
 std::string suggested_command(const Context& context, const std::vector<std::string>& words);
 
-// Advice for a command of etcdctl, consul or kubectl that gavel lacks. Empty if there is none.
+// Returns advice for a command of etcdctl, consul or kubectl that gavel lacks, or an empty string.
 std::string_view hint_for_command(std::string_view command, std::string_view next_word);
 
-// Advice for an option of those tools that `command` rejected. Empty if there is none.
+// Returns advice for an option of those tools that `command` rejected, or an empty string.
 std::string_view hint_for_option(std::string_view command, std::string_view option);
 
 // Prints advice if a read failed because a key's version was given in place of a revision.

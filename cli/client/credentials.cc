@@ -9,7 +9,7 @@
 namespace gavel::cli {
 namespace {
 
-// `gavel cert` writes NAME.key beside NAME.crt.
+// `gavel cert` writes NAME.key next to NAME.crt.
 std::string key_beside(const std::string& certificate) {
     if (!certificate.ends_with(".crt")) return {};
     const auto key = std::filesystem::path(certificate).replace_extension(".key");

@@ -13,22 +13,23 @@
 
 namespace gavel::cli {
 
-// The files with which the tool speaks TLS and proves who calls. An empty path was not given.
+// Holds the paths of the files for TLS and authentication. An empty path was not given.
 struct TlsFiles {
     std::string authorities{};
     std::string certificate{};
     std::string key{};
     std::string token{};
 
-    // Of TLS.
+    // Returns whether any TLS file is given. The token does not count.
     bool any() const { return !authorities.empty() || !certificate.empty() || !key.empty(); }
 };
 
-// Flags win over the environment. A key counts only beside its own certificate.
+// Flags override the environment. A key is used only with the certificate that it was given for.
 TlsFiles choose_tls_files(const TlsFiles& flags, const TlsFiles& environment);
 
-// The files are read when the first connection needs them, and again for each later one. So a
-// command that runs for days survives a renewal. From any thread.
+// Provides the TLS keyring and the access token. The files are read again for each new connection,
+// so that a long-running command survives a renewal. The endpoints share one instance, and any
+// thread may use it.
 class Credentials {
 public:
     explicit Credentials(TlsFiles files);
@@ -39,7 +40,7 @@ public:
     Result<std::shared_ptr<const tls::Keyring>, ConfigError> keyring();
     TokenFile& token() { return token_; }
 
-    // Some answer has left out what the caller may not read.
+    // This is set once a response has omitted data that the caller may not read.
     std::atomic<bool> was_told_a_part{};
 
 private:
@@ -52,10 +53,11 @@ private:
 // An https endpoint without credentials is verified against the system's CAs.
 net::HttpServer http_server_of(const Endpoint& endpoint);
 
-// Empty: there is none for that endpoint. A token never crosses a network in plain.
+// The token is empty if the endpoint has none. A token is never sent over a network in plaintext.
 Result<TokenFile::Secret, Complaint> token_for(const Endpoint& endpoint);
 
-// As choose_endpoints(). With any file, an endpoint without a scheme is https.
+// Works like the overload in endpoint.h. If any TLS file is given, an endpoint without a scheme
+// uses https.
 Result<std::vector<Endpoint>, Complaint> choose_endpoints(const std::vector<std::string>& flags,
                                                           std::string_view environment,
                                                           const TlsFiles& files);

@@ -15,7 +15,7 @@ namespace {
 
 using nlohmann::json;
 
-// As JSON writes them (RFC 8259, section 6): strtod takes others, too.
+// Checks the syntax of RFC 8259, section 6, because strtod also accepts other forms.
 bool is_json_number(std::string_view text) {
     const auto take_one_of = [&text](std::string_view characters) {
         const bool found = !text.empty() && characters.find(text.front()) != std::string_view::npos;
@@ -37,7 +37,7 @@ bool is_json_number(std::string_view text) {
     return text.empty();
 }
 
-// At a number that is more than a double holds the library gives up.
+// The JSON library rejects a number that overflows a double.
 bool is_beyond_double(const char* number, std::size_t length) {
     const std::string_view text(number, length);
     const bool may_be = length > std::numeric_limits<double>::max_exponent10 ||
@@ -45,8 +45,8 @@ bool is_beyond_double(const char* number, std::size_t length) {
     return may_be && is_json_number(text) && std::isinf(std::strtod(number, nullptr));
 }
 
-// The numbers of a text, in order. In `readable`, a copy of it, 0 takes the place of those that are
-// beyond a double.
+// Returns the numbers in `text`, in order. In `readable`, which is a copy of `text`, it replaces
+// those that overflow a double with 0.
 std::vector<std::string_view> take_numbers(std::string_view text, std::string& readable) {
     constexpr std::string_view first_of_token = "\"-0123456789";
     std::vector<std::string_view> numbers;
@@ -69,7 +69,7 @@ std::vector<std::string_view> take_numbers(std::string_view text, std::string& r
     return numbers;
 }
 
-// Builds the document as the library reads.
+// Builds a document from the JSON library's SAX events.
 class Builder {
 public:
     explicit Builder(const std::vector<std::string_view>& numbers) : numbers_(numbers) {}
@@ -125,8 +125,8 @@ private:
     const std::vector<std::string_view>& numbers_;
     std::size_t next_ = 0;
     json root_;
-    std::vector<json*> open_;  // From the root to where it reads.
-    json* member_ = nullptr;   // Whose name was read last.
+    std::vector<json*> open_;  // This is the path from the root to the current container.
+    json* member_ = nullptr;  // This is the member whose name was read last.
     std::size_t error_ = 0;
 };
 
@@ -135,12 +135,12 @@ bool has_kept_number(const json& document) {
     return std::any_of(document.begin(), document.end(), has_kept_number);
 }
 
-// A name that is not UTF-8 must not end the program.
+// Invalid UTF-8 is replaced, so that such a name cannot terminate the program.
 std::string dump(const json& document, int indent) {
     return document.dump(indent, ' ', false, json::error_handler_t::replace);
 }
 
-// As the library does it, but for the numbers that are kept as texts.
+// Writes the same layout as the JSON library, but also handles numbers that are preserved as text.
 void write(const json& value, std::size_t indent, std::size_t level, std::string& into) {
     if (value.is_binary()) {
         const auto& text = value.get_binary();
@@ -166,10 +166,10 @@ void write(const json& value, std::size_t indent, std::size_t level, std::string
     into += is_object ? '}' : ']';
 }
 
-// Of an object that is valid JSON; `member` needs no escapes.
+// `object` must be a valid JSON object, and `member` must need no escaping.
 std::string text_of_member(std::string_view object, const std::string& member) {
     const std::string name = '"' + member + "\":";
-    std::string text;  // Of the member that is being read, with its name.
+    std::string text;  // This is the current member, including its name.
     int level = 0;
     bool is_quoted = false;
     for (std::size_t at = 0; at < object.size(); ++at) {

@@ -8,19 +8,19 @@
 
 namespace gavel::cli {
 
-// JSON of the service has what any client has stored, also numbers that no type of ours holds, such
-// as 1e400 or one of 30 digits. Each number that would be written otherwise than it came is kept as
-// its text, a binary value, which JSON has none of.
-nlohmann::json parse_json(std::string_view text);  // Discarded: it is not JSON.
+// Parses JSON without losing numbers. Clients may store numbers that no C++ type holds, such as
+// 1e400 or one with 30 digits. A number that would not be written back identically is preserved as
+// text in a binary value, a type that JSON itself lacks. Invalid JSON gives a discarded value.
+nlohmann::json parse_json(std::string_view text);
 
-// Likewise, and an object or a list that is the document's `member` is kept as its text, without
-// the blanks between its parts: its members keep their order, and those that it has twice.
+// Works like parse_json(), but preserves the document's `member` as text without whitespace, if it
+// is an object or an array. Its members therefore keep their order and their duplicates.
 nlohmann::json parse_json_keeping(std::string_view text, const std::string& member);
 
-// The byte up to which a text may be the beginning of JSON; none: it is JSON.
+// Returns the offset at which `text` stops being valid JSON, or nothing if it is valid.
 std::optional<std::size_t> find_json_error(std::string_view text);
 
-// The document as text, such numbers as they came; on one line unless there is an indent.
+// Serialises a document, with preserved numbers unchanged. Without an indent, it takes one line.
 std::string write_json(const nlohmann::json& document, int indent = -1);
 
 }  // namespace gavel::cli

@@ -22,7 +22,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t file_bytes_max = 64 << 10;
-// The parser calls itself for each part of a dotted name, and has no limit of its own.
+// The TOML parser recurses for each part of a dotted name, and has no limit of its own.
 constexpr std::ptrdiff_t dots_max = 4'096;
 constexpr std::size_t shown_characters_max = 64;
 
@@ -34,7 +34,7 @@ Complaint complaint_of(const std::string& file, const toml::parse_error& error) 
         (lacks_quotes ? "invalid value; strings need straight quotes, such as \"this\"" : what)};
 }
 
-// Turns the parsed file into clusters. Each complaint names the line.
+// Converts the parsed file into clusters. Each error names its line.
 class ClustersReader {
 public:
     ClustersReader(std::string file, std::string home)
@@ -77,7 +77,7 @@ private:
         for (const auto& [key, node] : table) {
             if (std::ranges::count(known, key.str()) > 0) continue;
             const std::string name = shorten(key.str(), shown_characters_max);
-            // TOML puts a line that is added at the end into the last table.
+            // TOML assigns a line at the end of the file to the last table.
             if (name == "default")
                 return at(node, "default must come before the first [clusters.NAME] table");
             const std::string near = nearest(lower(name), known);
@@ -135,7 +135,8 @@ private:
         return endpoints;
     }
 
-    // Empty: the text is no file's name. A complaint would print a key that was pasted here.
+    // Returns an empty string if `text` is not a file name. It may be a pasted key, which a later
+    // error message would print.
     std::string path_of(const std::string& text) const {
         if (text.empty() || tls::holds_pem(text) || tls::redact_secrets(text) != text ||
             text.find('\0') != std::string::npos)
@@ -182,7 +183,7 @@ std::optional<Complaint> add_named_cluster(const std::string& file, const std::s
     if (text.view().size() > file_bytes_max || std::ranges::count(text.view(), '.') > dots_max) {
         return Complaint{file + " is too large to add another cluster"};
     }
-    // A file that has all clusters in one inline table takes no further one.
+    // A file that defines all clusters in one inline table cannot be extended this way.
     try {
         if (auto read = ClustersReader(file, home).read(toml::parse(text.str())); !read)
             return read.error();
@@ -197,8 +198,9 @@ std::optional<Complaint> add_named_cluster(const std::string& file, const std::s
 
 Result<NamedClusters, Complaint> read_named_clusters(const std::string& file,
                                                      const std::string& home) {
-    // A home that cannot be entered is as none: sudo and su leave such a HOME behind. A folder of
-    // ours that cannot be entered may hide a default.
+    // An inaccessible home directory counts as missing, because sudo and su leave such a HOME
+    // behind. If only gavel's own directory is inaccessible, that is an error, because it may hide
+    // a default cluster.
     std::error_code unknown;
     std::error_code absence;
     const fs::path folder = fs::path(file).parent_path();

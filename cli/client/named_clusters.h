@@ -13,25 +13,25 @@
 namespace gavel::cli {
 
 struct NamedCluster {
-    std::vector<std::string> endpoints{};  // At least one, and each can be read.
+    std::vector<std::string> endpoints{};  // There is at least one, and all are valid.
     TlsFiles tls{};
 };
 
-// What config.toml holds. docs/cli.md has its form.
+// Holds the contents of config.toml. docs/cli.md describes the format.
 struct NamedClusters {
     std::map<std::string, NamedCluster> by_name{};
-    std::string default_name{};  // One of them, or empty.
-    std::string absence{};       // Why there is no file. Empty: there is one.
+    std::string default_name{};  // This is a key of `by_name`, or empty.
+    std::string absence{};  // This says why the file is missing, and is empty if it exists.
 };
 
 bool is_cluster_name(std::string_view name);
-// Where gavel login keeps the token of a cluster that names no token-file.
+// Returns where `gavel login` saves the token of a cluster that has no token-file setting.
 std::string token_file_of(const std::string& file, const std::string& cluster);
-// At the end of the file, without its token. What stands there stays.
+// Appends the cluster, without its token, to the file. The existing text is kept.
 std::optional<Complaint> add_named_cluster(const std::string& file, const std::string& home,
                                            const std::string& name, const NamedCluster& cluster);
 
-// A file that is missing names no cluster. `home`: what "~/" stands for in the file's paths.
+// A missing file defines no clusters. In the file's paths, "~/" expands to `home`.
 Result<NamedClusters, Complaint> read_named_clusters(const std::string& file,
                                                      const std::string& home);
 

@@ -11,12 +11,12 @@ namespace {
 namespace fs = std::filesystem;
 
 struct Folder {
-    bool is_ours{};    // Root's or the caller's.
-    bool is_closed{};  // Only its owner writes there.
-    bool is_sticky{};  // Nobody replaces another's entry.
+    bool is_ours{};  // Root or the caller owns it.
+    bool is_closed{};  // Only its owner can write to it.
+    bool is_sticky{};  // No user can replace another user's entry.
 };
 
-// What is missing or no folder has none of the three.
+// All three flags are false if the path is missing or is not a directory.
 Folder look_at(const fs::path& path) {
     struct stat found {};
     if (::lstat(path.c_str(), &found) != 0 || !S_ISDIR(found.st_mode)) return {};
@@ -25,7 +25,8 @@ Folder look_at(const fs::path& path) {
             .is_sticky = (found.st_mode & S_ISVTX) != 0};
 }
 
-// The socket's folder may be the service's, if only root or the caller can have made it.
+// The service's user may own the directory, provided that only root or the caller can have created
+// it.
 bool is_made_by_us(const fs::path& folder) {
     const Folder last = look_at(folder);
     if (!last.is_closed || !(last.is_ours || look_at(folder.parent_path()).is_closed)) return false;

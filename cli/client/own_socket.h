@@ -5,9 +5,10 @@
 
 namespace gavel::cli {
 
-// FOLDER/gavel/gaveld.sock, also when nobody listens there now: a member that is down is no reason
-// to ask another cluster. None if another user could have put it there, since that user would get
-// the caller's values, and grant its locks.
+// Returns the path gavel/gaveld.sock under `runtime_folder`, even if no process listens there,
+// because a member that is down is no reason to use another cluster. Returns nothing if another
+// user could have created the socket, because that user would receive the caller's values and grant
+// its locks.
 std::optional<std::string> find_own_socket(const std::string& runtime_folder);
 
 }  // namespace gavel::cli

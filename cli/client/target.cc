@@ -30,7 +30,7 @@ Complaint no_such_cluster(const std::string& name, const NamedClusters& all, con
 }
 
 Found of_this_machine(const TlsFiles& files, const Places& places) {
-    // Whoever gives a certificate wants to be known by it.
+    // A user who gives a certificate wants to authenticate with it.
     const auto socket = files.any() ? std::nullopt : find_own_socket(places.runtime_folder);
     return socket ? destination_at({"unix:" + *socket}, files) : destination_at({}, files);
 }
@@ -62,7 +62,8 @@ Found find_destination(const Target& flags, const Target& variables, const Place
     if (name.empty()) return of_this_machine(files, places);
     const auto found = all->by_name.find(name);
     if (found == all->by_name.end()) return no_such_cluster(name, *all, places);
-    // The files that the variables name may be another cluster's.
+    // The files in the environment variables are ignored, because they may belong to another
+    // cluster.
     const NamedCluster& cluster = found->second;
     return destination_at(given.endpoints.empty() ? cluster.endpoints : given.endpoints,
                           choose_tls_files(flags.tls, cluster.tls), name);

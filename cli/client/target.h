@@ -7,29 +7,29 @@
 #include "cli/arguments/complaint.h"
 #include "cli/client/credentials.h"
 
-// Whom the tool talks to. docs/cli.md has the order in which the sources count.
+// These functions choose the cluster to connect to. docs/cli.md gives the order of precedence.
 namespace gavel::cli {
 
-// What the flags say of it, or what the variables say.
+// Holds the connection settings from either the flags or the environment variables.
 struct Target {
     std::vector<std::string> endpoints{};
     std::string cluster{};
     TlsFiles tls{};
 };
 
-// Where the tool looks by itself. What is empty is not looked at.
+// Holds the default locations that gavel searches. An empty path is skipped.
 struct Places {
     std::string clusters_file{};
     std::string home{};
     std::string runtime_folder{};
 };
 
-// By HOME and XDG_CONFIG_HOME.
+// Derives the locations from HOME and XDG_CONFIG_HOME.
 Places places_of(const std::string& home, const std::string& config_home);
 
 struct Destination {
     std::vector<Endpoint> endpoints{};
-    std::string cluster{};  // Empty: it is no named one.
+    std::string cluster{};  // It is empty unless a named cluster was chosen.
 };
 
 Result<Destination, Complaint> find_destination(const Target& flags, const Target& variables,

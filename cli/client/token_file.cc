@@ -9,7 +9,7 @@ namespace gavel::cli {
 Result<TokenFile::Secret, Complaint> TokenFile::read() {
     const std::lock_guard lock(mutex_);
     if (is_pinned_) return last_;
-    // A pipe gives its token once.
+    // A pipe can be read only once.
     std::error_code unknown;
     if (!last_.token.empty() && !std::filesystem::is_regular_file(path_, unknown)) return last_;
     const auto token = tls::read_token_file("--token-file", path_);

@@ -9,19 +9,20 @@
 
 namespace gavel::cli {
 
-// A token that is read again for each request, so a command that runs for days survives a rotation.
-// The last good one stands in while the file is being replaced. From any thread.
+// Reads an access token again for each request, so that a long-running command survives a rotation.
+// The last valid token is used while the file is being replaced. Credentials owns it, and any
+// thread may use it.
 class TokenFile {
 public:
     explicit TokenFile(std::string path) : path_(std::move(path)) {}
 
     bool is_given() const { return !path_.empty() || is_pinned_; }
-    // This one, whatever the file holds. Before any other thread knows of it.
+    // Uses this token instead of the file. It must be called before another thread uses the object.
     void pin(std::string token) {
         last_.token = std::move(token);
         is_pinned_ = true;
     }
-    // Its text is in a struct, so that no message takes it for one of its own.
+    // The token has its own type, so that it cannot be mistaken for the text of a message.
     struct Secret {
         std::string token{};
     };

@@ -20,7 +20,7 @@ void WriteSequence::observe(std::string_view revision, std::string_view code) {
     std::uint64_t seen = 0;
     std::from_chars(revision.data(), revision.data() + revision.size(), seen);
     if (code == expired_code && seen == 0) is_revision_hidden_ = true;
-    // After a refusal, the revision that is known here may be one of another cluster.
+    // After an expired key, the stored revision is replaced, because it may be another cluster's.
     revision_ = code == expired_code ? seen : std::max(revision_, seen);
 }
 

@@ -21,9 +21,9 @@ namespace {
 
 constexpr std::uint64_t cert_days_max = 36'500;
 constexpr std::size_t cert_hosts_max = 100;
-constexpr std::size_t cert_name_bytes_max = 63;    // As that of a member.
+constexpr std::size_t cert_name_bytes_max = 63;  // A member's name has the same limit.
 constexpr std::size_t cert_cell_columns_max = 64;  // The widest cell pads every row.
-// A machine whose clock is behind accepts a new certificate at once.
+// Backdating lets a machine whose clock is behind accept a new certificate at once.
 constexpr std::chrono::hours cert_backdating{1};
 
 struct CertOptions {
@@ -35,7 +35,7 @@ struct CertOptions {
     bool renew{};
 };
 
-// add_number() refuses what is no number.
+// add_number() rejects input that is not a number.
 std::string check_cert_days(const std::string& typed) {
     return std::strtoull(typed.c_str(), nullptr, 10) > cert_days_max ? "must be at most 36500" : "";
 }

@@ -32,7 +32,7 @@ struct FileToWrite {
     std::string text{};
 };
 
-// Waits until no other command works in the folder. A file system without locks goes without.
+// Waits until no other command uses the directory. A file system without locks is used unlocked.
 class FolderTurn {
 public:
     explicit FolderTurn(const std::filesystem::path& folder)
@@ -55,7 +55,7 @@ PairOfFiles files_of_authority(const std::filesystem::path& folder, CertRole rol
     return PairOfFiles(folder / (word_for(role) + "-ca"));
 }
 
-// A link that leads nowhere counts, too.
+// A dangling symbolic link also counts.
 bool is_taken(const std::string& file) {
     struct stat found {};
     return ::lstat(file.c_str(), &found) == 0;
@@ -66,7 +66,7 @@ std::optional<Complaint> make_private_folder(const std::filesystem::path& folder
     return Complaint{"cannot create " + folder.string() + ": " + std::strerror(errno)};
 }
 
-// All are written before the first gets its name, so that a full disk leaves none.
+// All files are written before the first is renamed, so that a full disk leaves none of them.
 std::optional<Complaint> write_together(const std::vector<FileToWrite>& files) {
     std::vector<AtomicFile> written;
     for (const auto& [name, text] : files) {
@@ -128,7 +128,7 @@ Result<std::vector<std::string>, Complaint> hosts_of(const std::string& file) {
     return hosts;
 }
 
-// Nothing may be lost with the file but an older certificate of this key.
+// A renewal may overwrite only a file that holds just an older certificate for this key.
 std::optional<Complaint> check_replaceable(const PairOfFiles& files, const tls::Key& key) {
     const auto refusal = [](const std::string& why) {
         return Complaint{why + "; --renew does not replace such a file"};
@@ -164,7 +164,8 @@ Result<std::vector<MadeCert>, Complaint> make_authorities(const std::filesystem:
                                                           tls::Validity validity) {
     if (auto complaint = make_private_folder(folder)) return *complaint;
     const FolderTurn turn(folder);
-    // Old and new CAs stand in one bundle during a change, and people must tell them apart.
+    // During a rotation, old and new CAs are in one bundle, and operators must be able to tell them
+    // apart.
     const std::string mark = " CA " + random_id().substr(0, 8);
     std::vector<MadeCert> made;
     std::vector<FileToWrite> texts;

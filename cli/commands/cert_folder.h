@@ -10,7 +10,7 @@
 
 namespace gavel::cli {
 
-// Each has a CA of its own, so that no client's certificate can pass for a member's.
+// Each role has its own CA, so that a client's certificate cannot pass for a member's.
 enum class CertRole { member, client };
 
 struct CertOrder {
@@ -26,11 +26,12 @@ struct MadeCert {
     std::string key_file{};
 };
 
-// The folder of `gavel cert`. No key in it is ever replaced, and commands in one folder take turns.
+// Creates both CAs in `folder`. No key in that directory is ever replaced, and commands that use
+// the same directory run one at a time.
 Result<std::vector<MadeCert>, Complaint> make_authorities(const std::filesystem::path& folder,
                                                           tls::Validity validity);
-// The certificate ends with its CA at the latest. A renewal keeps the key, so that one file changes
-// and no reader meets a certificate beside the wrong key.
+// The certificate expires no later than its CA. A renewal keeps the key, so that only one file
+// changes and no reader finds a certificate with the wrong key.
 Result<MadeCert, Complaint> make_certificate(const std::filesystem::path& folder, CertOrder order,
                                              tls::Date now);
 

@@ -37,7 +37,7 @@ TopRow row_of(const KnownMember& member, const Survey& before, const Survey& now
         if (now.cannot_ask(member)) row.role = "not-asked";
         return row;
     }
-    if (asked->status.is_founding && !now.best()->status.is_founding) {
+    if (asked->status.is_bootstrapping && !now.best()->status.is_bootstrapping) {
         row.role = "empty";
         return row;
     }

@@ -23,7 +23,8 @@ Failure only_old_members(const std::vector<Endpoint>& silent = {}) {
     return {.code = "upgrade-blocked", .detail = std::move(detail)};
 }
 
-// A member of the release at 705a2b5 has no such resource, and a newer one can name every obstacle.
+// A member of the release at 705a2b5 lacks this resource, so it is skipped. A newer member can name
+// every obstacle.
 Result<nlohmann::json, Failure> ask_for_rise(std::vector<Endpoint> endpoints, bool dry_run) {
     const Call call{.method = "POST",
                     .target = dry_run ? "/v1/upgrade?dry_run=true" : "/v1/upgrade",
@@ -45,7 +46,7 @@ Result<nlohmann::json, Failure> ask_for_rise(std::vector<Endpoint> endpoints, bo
         }
         std::erase(endpoints, client.present());
     }
-    // The last answer may come from a member that knows nothing of an earlier attempt.
+    // The last response may come from a member that knows nothing of an earlier attempt.
     const auto problem = parse_json(failure.body);
     const bool has_begun = problem.contains("has_begun") && problem["has_begun"] == true;
     if (is_in_doubt && !dry_run && !has_begun) {

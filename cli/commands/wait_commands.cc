@@ -1,4 +1,4 @@
-// `gavel wait`: until the cluster, a key or a lock is as wanted.
+// `gavel wait` blocks until the cluster, a key or a lock meets a condition.
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -26,16 +26,16 @@ using namespace std::chrono_literals;
 using std::chrono::milliseconds;
 using Clock = std::chrono::steady_clock;
 
-// A member without a majority says so within this time.
+// A member without a quorum reports that within this time.
 constexpr milliseconds look_limit = 3s;
 constexpr milliseconds least_look_limit = 1s;
-// A member that falls silent costs this much, and no proxy loses its patience.
+// This bounds the delay that an unresponsive member causes, and stays below proxies' timeouts.
 constexpr milliseconds longest_poll = 10s;
 constexpr milliseconds pause_between_looks = 200ms;
 
 struct Sight {
-    std::string lack{};               // Empty: it is as wanted.
-    bool passes_unannounced = false;  // No watch would tell of it.
+    std::string lack{};  // This says what is missing, and is empty if the condition is met.
+    bool passes_unannounced = false;  // No watch event would announce the change.
 };
 using Look = Result<Sight, Failure>;
 
@@ -44,10 +44,11 @@ public:
     Waiter(const Context& context, std::optional<milliseconds> timeout)
         : context_(context), client_(context.endpoints), timeout_(timeout) {}
 
-    // `watched` is the query of a watch for what `look` looks at. Empty: there is none.
+    // Repeats `check` until the condition is met. `watched` is the query of a watch on what it
+    // checks, or empty if there is none.
     int until(const std::string& watched, const std::function<Look()>& look) {
         for (;;) {
-            // Taken before the look, so no change falls between the two.
+            // The position is read before the check, so that no change is missed between the two.
             const std::string position = looked_ ? position_now(watched) : "";
             const bool is_first = !std::exchange(looked_, true);
             const Look sight = look();
@@ -67,7 +68,7 @@ public:
         }
     }
 
-    // Each endpoint once, until one answers for the cluster.
+    // Tries each endpoint once, until one responds for the cluster.
     Result<HttpResponse, Failure> ask(const std::string& target) {
         std::optional<Failure> worst;
         bool do_all_mismatch = true;
@@ -79,7 +80,7 @@ public:
             do_all_mismatch = do_all_mismatch && answer.error().mismatch != Failure::Mismatch::none;
         }
         Failure failure = worst.value_or(Failure{});
-        // A certificate or a scheme that does not fit stays so.
+        // A mismatched certificate or scheme is permanent, so waiting would not help.
         if (do_all_mismatch) {
             failure.code = "unreachable";
             failure.retryable = false;
@@ -95,7 +96,7 @@ private:
         return std::max(std::chrono::ceil<milliseconds>(began_ + *timeout_ - Clock::now()), 0ms);
     }
 
-    // Empty: none is to be had.
+    // Returns an empty string if no position is available.
     std::string position_now(const std::string& watched) {
         if (watched.empty() || left() == 0ms) return {};
         const auto answer = client_.attempt(
@@ -109,7 +110,7 @@ private:
             client_.attempt({.target = "/v1/watch?" + watched + "&since=" + position +
                                        "&wait=" + format_duration(wait),
                              .attempt_limit = wait + least_look_limit});
-        // What changes all the time must not keep a member busy.
+        // The pause prevents a frequently changing key or lock from keeping a member busy.
         client_.pause(std::min(10ms, left()));
         return answer.has_value();
     }
@@ -133,7 +134,7 @@ struct Wish {
     bool held = false;
 };
 
-// A voter that has just hung still counts for about 2.4 seconds.
+// A voter that has just become unresponsive still counts for about 2.4 seconds.
 std::string lack_of_voters(const Survey& survey, std::uint64_t wanted) {
     const auto serves = [&](const KnownMember& member) {
         const Asked* asked = survey.find(member.id);

@@ -32,7 +32,7 @@ bool is_loopback(const Endpoint& endpoint) {
 
 // It waits to found a cluster that has removed it. A member of today may have its name.
 bool is_left_over(const Asked& asked, const Asked& best) {
-    return asked.answered() && asked.status.is_founding &&
+    return asked.answered() && asked.status.is_bootstrapping &&
            asked.status.cluster == best.status.cluster &&
            std::ranges::find(best.members, asked.status.id, &KnownMember::id) == best.members.end();
 }
@@ -42,30 +42,30 @@ bool misses(const Asked& asked, std::uint64_t member) {
     if (has_alarm(asked.status.alarms, AlarmCode::snapshot_installing)) return false;
     if (reports_unreachable(asked.status.alarms, member)) return true;
     const auto known = std::ranges::find(asked.members, member, &KnownMember::id);
-    return !asked.status.is_founding && !asked.lacks_state && known != asked.members.end() &&
+    return !asked.status.is_bootstrapping && !asked.lacks_state && known != asked.members.end() &&
            !known->is_heard();
 }
 
 doctor::ClusterView picture_of(const Survey& survey) {
     const Asked* best = survey.best();
     if (best == nullptr) return {};
-    doctor::ClusterView picture{.best = &best->status,
+    doctor::ClusterView picture{.reference = &best->status,
                             .members = best->members,
                             .has_pending = best->has_pending,
-                            .apart = survey.apart,
-                            .alive_told = survey.alive_told,
+                            .partitioned = survey.apart,
+                            .reported_alive = survey.alive_told,
                             .is_partial = survey.is_partial()};
     for (const Asked& asked : survey.asked) {
         // A member that was asked at two addresses is looked at once.
         if (!asked.answered() || survey.find(asked.status.id) != &asked) continue;
         if (is_left_over(asked, *best)) continue;
-        picture.told.push_back(asked.status.id == best->status.id ? picture.best : &asked.status);
+        picture.statuses.push_back(asked.status.id == best->status.id ? picture.reference : &asked.status);
     }
-    for (const MemberStatus* one : picture.told) {
-        for (const MemberStatus* other : picture.told) {
+    for (const MemberStatus* one : picture.statuses) {
+        for (const MemberStatus* other : picture.statuses) {
             if (one->id < other->id && misses(*survey.find(one->id), other->id) &&
                 misses(*survey.find(other->id), one->id))
-                picture.apart.emplace(one->id, other->id);
+                picture.partitioned.emplace(one->id, other->id);
         }
     }
     picture.has_tried_all = std::ranges::all_of(best->members, [&](const KnownMember& member) {
@@ -73,7 +73,7 @@ doctor::ClusterView picture_of(const Survey& survey) {
         return !member.voter || was_tried || survey.find(member.id) != nullptr;
     });
     for (const KnownMember& member : best->members) {
-        if (survey.cannot_ask(member)) picture.out_of_reach.insert(member.id);
+        if (survey.cannot_ask(member)) picture.unqueryable.insert(member.id);
     }
     return picture;
 }
@@ -82,32 +82,32 @@ doctor::ClusterView picture_of(const Survey& survey) {
 class Doctor {
 public:
     explicit Doctor(const Survey& survey)
-        : survey_(survey), best_(survey.best()), examination_(picture_of(survey)) {}
+        : survey_(survey), best_(survey.best()), health_check_(picture_of(survey)) {}
 
     std::vector<Finding> examine() {
         clusters();
-        if (examination_.founding()) {
-            for (Finding& each : diagnose_wires(survey_)) examination_.add(std::move(each));
-            return examination_.take();
+        if (health_check_.check_bootstrap()) {
+            for (Finding& each : diagnose_wires(survey_)) health_check_.add(std::move(each));
+            return health_check_.take();
         }
-        examination_.majority();
+        health_check_.check_quorum();
         reachability();
-        examination_.contact();
+        health_check_.check_contact();
         unknown_addresses();
         hidden_members();
-        examination_.members();
-        for (Finding& each : diagnose_wires(survey_)) examination_.add(std::move(each));
-        for (Finding& each : diagnose_restarts(survey_)) examination_.add(std::move(each));
+        health_check_.check_members();
+        for (Finding& each : diagnose_wires(survey_)) health_check_.add(std::move(each));
+        for (Finding& each : diagnose_restarts(survey_)) health_check_.add(std::move(each));
         clocks();
         endpoints();
-        examination_.pending_changes();
-        return examination_.take();
+        health_check_.check_pending_changes();
+        return health_check_.take();
     }
 
 private:
     void add(Level level, const std::string& code, const std::string& who, const std::string& what,
              const std::string& advice) {
-        examination_.add({level, code, who, what, advice});
+        health_check_.add({level, code, who, what, advice});
     }
 
     void clusters() {
@@ -280,7 +280,7 @@ private:
 
     const Survey& survey_;
     const Asked* best_;
-    doctor::HealthCheck examination_;
+    doctor::HealthCheck health_check_;
 };
 
 }  // namespace

@@ -107,7 +107,7 @@ MemberStatus status_from(const json& document) {
                         .cluster = text(document, "cluster_id"),
                         .version = text(document, "version"),
                         .ready = flag(document, "ready", true),
-                        .is_founding = flag(document, "founding", false),
+                        .is_bootstrapping = flag(document, "founding", false),
                         .sessions = number(document, "sessions"),
                         .keys = number(document, "keys"),
                         .key_bytes = number(document, "key_bytes"),

@@ -14,17 +14,17 @@ namespace {
 
 using Names = std::set<std::string>;
 
-constexpr std::chrono::minutes callers_memory{10};  // Of a member.
+constexpr std::chrono::minutes callers_memory{10};  // A member remembers its clients for this long.
 
-// What differs between the two ports.
+// Holds what differs between the peer port and the client port.
 struct PortWords {
     PortStatus MemberStatus::*port;
     std::string with_whom;
     std::string mode_option;
     std::string first_options;
     std::string authority_option;
-    std::string with_require;  // What else is to be done then.
-    std::string for_plain;     // The advice while somebody speaks plain.
+    std::string with_require;  // This advice is added to the step that switches to `require`.
+    std::string for_plain;  // This advice is given while plaintext connections are in use.
 };
 
 std::string listed(const Names& names) {
@@ -33,7 +33,7 @@ std::string listed(const Names& names) {
     return text;
 }
 
-// One port, as all members tell of it.
+// Diagnoses the TLS state of one port from the reports of all members.
 class PortDoctor {
 public:
     PortDoctor(const Survey& survey, PortWords words) : words_(std::move(words)) {
@@ -77,7 +77,7 @@ private:
         plain_.insert(port.plain.begin(), port.plain.end());
         for (const PortStatus::Authority& told : port.authorities) {
             Authority& authority = authorities_[told.sha256];
-            // An old and a new CA may have one name.
+            // An old and a new CA may have the same name.
             authority.called = told.subject + " (" + told.sha256.substr(0, 8) + ", valid from " +
                                told.begins.substr(0, 10) + ')';
             authority.trusted_by.insert(member);
@@ -112,7 +112,7 @@ private:
                         words_.with_require);
     }
 
-    // A restart makes a member forget whom it has seen.
+    // A member forgets its recent clients when it restarts.
     std::string of_rare_clients() const {
         if (watched_ >= callers_memory) return {};
         return "A member has been tracking clients for only " + format_duration(watched_) +
@@ -157,7 +157,7 @@ private:
     std::map<std::string, Names> by_mode_{};
     Names with_tls_{};
     Names with_authorities_{};
-    Names strict_{};  // They need a certificate of each client.
+    Names strict_{};  // These members require client certificates.
     Names lenient_{};
     std::chrono::milliseconds watched_ = callers_memory;
     Names unasked_{};
@@ -165,7 +165,7 @@ private:
     std::map<std::string, Authority> authorities_{};
 };
 
-// What is left between the two ports' ways, and after them.
+// Adds the steps that remain between the migrations of the two ports, and after them.
 void add_loose_ends(const Survey& survey, std::vector<Finding>& found) {
     bool has_only_peers = true;
     for (const KnownMember& member : survey.best()->members) {

@@ -8,11 +8,11 @@
 
 namespace gavel::cli {
 
-// Which step comes next on the way to TLS or to another CA, and whom it would cut off. Pure.
-// Somebody must have answered.
+// Finds the next step in enabling TLS or rotating a CA, and who it would disconnect. The function
+// is pure. At least one member must have responded.
 std::vector<Finding> diagnose_wires(const Survey& survey);
 
-// Something listens there, and its TLS does not fit that of this tool.
+// Returns whether a server listens there whose TLS settings do not match those of this tool.
 inline bool is_mismatched(const Asked& asked) { return asked.mismatch != Failure::Mismatch::none; }
 inline constexpr const char* advice_on_mismatch =
     "Check the endpoint's scheme, --ca and --cert. The member's certificate must be valid for the "

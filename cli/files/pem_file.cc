@@ -10,7 +10,7 @@ namespace {
 template <class T>
 Result<T, Complaint> read_pem_file(const std::string& file,
                                    Result<T, ConfigError> (*read)(std::string_view)) {
-    // A complaint would print it, and it may be a key.
+    // An error message would print the text, which may be a private key.
     if (tls::holds_pem(file)) return Complaint{"expected a file name, not PEM data"};
     Complaint complaint;
     const auto bytes = read_input(file, complaint);

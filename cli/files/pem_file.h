@@ -11,7 +11,7 @@
 
 namespace gavel::cli {
 
-// `file` is as of read_input(), in UTF-8 or UTF-16. A complaint names it.
+// These functions accept the same `file` as read_input(), in UTF-8 or UTF-16. An error names it.
 Result<std::vector<tls::Certificate>, Complaint> read_certificates(const std::string& file);
 Result<std::vector<tls::PemBlock>, Complaint> read_pem_blocks(const std::string& file);
 Result<tls::Key, Complaint> read_private_key(const std::string& file);

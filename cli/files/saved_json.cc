@@ -18,14 +18,14 @@ std::string place_of(std::string_view text, std::size_t at) {
            std::to_string(1 + count_characters(before.substr(line_begin)));
 }
 
-// Empty: nothing is wrong.
+// Returns an empty string if the text is valid.
 std::string what_is_wrong(std::string_view text) {
     for (std::size_t at = 0, length = 0; at < text.size(); at += length) {
         length = utf8_length(text.substr(at));
         if (length == 0)
             return "is not valid UTF-8 at " + place_of(text, at) + "; save it as UTF-8";
     }
-    // An empty file has no place to name, so the member says what is missing.
+    // An empty file has no position to report, so the caller or the member says what is missing.
     if (text.find_first_not_of(" \t\r\n") == std::string_view::npos) return "";
     const auto read = find_json_error(text);
     return read ? "is not valid JSON at " + place_of(text, std::max<std::size_t>(*read, 1) - 1)

@@ -12,11 +12,11 @@ namespace {
 
 using namespace std::string_view_literals;
 
-// Its parsed form takes some eight times as much.
+// The parsed form takes about eight times as much memory.
 constexpr std::size_t export_bytes_max = 512U << 20U;
 constexpr std::size_t shown_name_columns = 100;
 
-// A binary format that users mistake for an export, and the magic bytes that identify it.
+// Describes a binary format that users mistake for an export, and the magic bytes that identify it.
 struct BinaryFormat {
     std::size_t offset;
     std::string_view magic;
@@ -40,7 +40,7 @@ constexpr std::array binary_formats{
     BinaryFormat{257, "ustar  \0"sv, "this is a tar archive, which cannot be imported"},
 };
 
-// An export file, and the command that creates a valid one.
+// Holds an export file's path and the command that creates a valid export.
 struct ExportFile {
     const std::string& path;
     const char* command;
@@ -68,7 +68,7 @@ Result<nlohmann::json, Complaint> read_export(const ExportFile& file) {
     return {boost::system::in_place_value, nlohmann::json::parse(*text, nullptr, false)};
 }
 
-// Null: the entry lacks it.
+// Returns null if the entry lacks the field.
 const nlohmann::json* entry_field(const nlohmann::json& entry,
                                   std::initializer_list<const char*> spellings) {
     for (const char* name : spellings) {
@@ -78,7 +78,7 @@ const nlohmann::json* entry_field(const nlohmann::json& entry,
     return nullptr;
 }
 
-// A session or a lease.
+// The owner is a Consul session or an etcd lease.
 bool has_owner(const nlohmann::json& entry, const char* name) {
     const auto* owner = entry_field(entry, {name});
     return owner != nullptr && *owner != 0 && *owner != "0" && *owner != nlohmann::json("");

@@ -1,4 +1,4 @@
-// gavel import
+// This file implements `gavel import`.
 #include <CLI/CLI.hpp>
 
 #include "cli/commands/commands.h"
@@ -23,7 +23,7 @@ struct ImportOptions {
     Note note{};
 };
 
-// A dry run is there to name them all.
+// A dry run prints all lines, because listing them is its purpose.
 void say_some(const Context& context, const std::vector<std::string>& lines, bool says_all) {
     const std::size_t shown = says_all ? lines.size() : std::min<std::size_t>(lines.size(), 20);
     for (std::size_t i = 0; i < shown; ++i) context.say(lines[i], Tone::warning);
@@ -51,7 +51,7 @@ void print_imported(const Context& context, const ImportPlan& plan, bool is_dry)
     }
 }
 
-// Tells what is left out or replaced. An exit code: that stops the import.
+// Reports the keys that are skipped or replaced. Returns an exit code if the import must stop.
 std::optional<int> judge_plan(const Context& context, const ImportPlan& plan,
                               const ImportOptions& options) {
     say_some(context, plan.ephemeral, options.is_dry);

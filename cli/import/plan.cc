@@ -7,7 +7,7 @@
 namespace gavel::cli {
 namespace {
 
-// None: it is not in the tree.
+// Returns nothing if the key is outside the imported tree.
 std::optional<std::string> new_name_of(std::string_view name, const ImportRules& rules) {
     if (rules.drops_first_slash && name.starts_with('/')) name.remove_prefix(1);
     if (name == rules.from) return rules.to;
@@ -24,7 +24,7 @@ std::string why_not_imported(const std::string& name, const ImportedKey& key,
                              const ImportRules& rules) {
     if (name.empty()) return "the key name would be empty";
     if (name.size() > 400) return "the key name is longer than 400 bytes";
-    // Consul writes this character for each byte that is not.
+    // Consul writes U+FFFD in place of each invalid byte.
     if (!valid_utf8(name) || name.find("\xEF\xBF\xBD") != std::string::npos)
         return "the key name is not valid UTF-8";
     for (std::string_view rest = name; !rest.empty(); rest.remove_prefix(1)) {
@@ -37,7 +37,8 @@ std::string why_not_imported(const std::string& name, const ImportedKey& key,
                                                     "the cluster, which requires --consul-endpoint"
                                                   : "the key name has a segment that is empty, '.' "
                                                     "or '..', which requires --consul-endpoint";
-    // Only a transaction takes every name: a path with an unprintable character is refused.
+    // Only a transaction accepts every name, because a path with an unprintable character is
+    // rejected.
     const bool is_ascii = std::ranges::all_of(name, [](unsigned char c) { return c < 0x80; });
     const std::size_t most = has_odd_segment(name) || !is_ascii ? batched_bytes_max : 512U << 10U;
     return key.value.size() > most ? "the value is too large for the Consul API" : "";
@@ -68,7 +69,7 @@ ImportPlan plan_import(std::vector<ForeignKey> found, const ImportRules& rules) 
             continue;
         }
         const std::string& name = *renamed;
-        // The folder that is copied is no key of the new tree.
+        // The empty root of the copied tree does not become a key.
         if (name.empty() && one.value.empty() && one.flags == 0) continue;
         ImportedKey key{std::move(one.value), one.flags};
         std::string why = why_not_imported(name, key, rules);

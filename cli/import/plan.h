@@ -6,12 +6,12 @@
 
 #include "cli/import/source.h"
 
-// What `gavel import` would write, before it writes anything.
+// The plan says what `gavel import` would write, before it writes anything.
 namespace gavel::cli {
 
 struct ImportRules {
-    std::string from{};  // The tree that is copied; empty: all.
-    std::string to{};    // What it becomes.
+    std::string from{};  // This is the tree to copy. If it is empty, all keys are copied.
+    std::string to{};  // This prefix replaces `from`.
     bool drops_first_slash{};
     bool has_consul_endpoint{};
     bool copies_ephemeral{};
@@ -20,31 +20,31 @@ struct ImportRules {
 struct ImportedKey {
     std::string value{};
     std::uint64_t flags{};
-    std::uint64_t replaces{};  // The revision of the key in the cluster; 0: there is none.
-    bool clears_flags{};       // The cluster has the key with some.
+    std::uint64_t replaces{};  // This is the revision of the existing key, or 0 if there is none.
+    bool clears_flags{};  // The existing key has flags, and the imported one has none.
     bool operator==(const ImportedKey&) const = default;
 };
 using ImportedKeys = std::map<std::string, ImportedKey>;
 
 struct ImportPlan {
     ImportedKeys keys{};
-    std::size_t found{};                   // In the tree.
-    std::vector<std::string> ephemeral{};  // Left out.
-    std::vector<std::string> unfit{};      // Each with its reason.
-    std::size_t same{};                    // In the cluster already.
-    std::vector<std::string> different{};  // There with another value.
+    std::size_t found{};  // This counts the source's keys in the tree.
+    std::vector<std::string> ephemeral{};  // These keys are skipped.
+    std::vector<std::string> unfit{};  // Each entry includes its reason.
+    std::size_t same{};  // This counts the keys that the cluster already has.
+    std::vector<std::string> different{};  // These keys exist with a different value.
 };
 
-// Without a slash at its end, nor one at its start if that is dropped.
+// Removes a trailing slash, and also a leading one if `drops_first_slash` is set.
 std::string tree_named(std::string_view given, bool drops_first_slash);
 
-// Empty: it can be written.
+// Returns an empty string if the key can be written.
 std::string why_not_imported(const std::string& name, const ImportedKey& key,
                              const ImportRules& rules);
 
 ImportPlan plan_import(std::vector<ForeignKey> found, const ImportRules& rules);
 
-// Gavel's own API has neither flags nor empty segments.
+// Gavel's own API supports neither flags nor empty path segments.
 bool needs_consul_api(const std::string& name, const ImportedKey& key);
 
 // Larger values do not fit into a transaction as base64.

@@ -17,7 +17,7 @@ void compare_with_present(ImportPlan& plan, const ImportRules& rules, const nloh
     key.clears_flags = flags != "0" && key.flags == 0;
     key.replaces = item.value("revision", std::uint64_t{0});
 
-    // A write would leave it with its holder, whose end may delete it.
+    // A write would leave the key with its session, whose expiry may delete it.
     const std::string why = marks.contains("session")
                                 ? "the existing key is locked by a Consul session"
                                 : why_not_imported(name, key, rules);

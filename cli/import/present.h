@@ -8,7 +8,8 @@
 
 namespace gavel::cli {
 
-// Compares the plan with what the cluster has. Keys that are there as they are leave it.
+// Compares the plan with the cluster's keys, and removes those that are unchanged or cannot be
+// replaced.
 std::optional<Failure> take_out_present(const Context& context, ImportPlan& plan,
                                         const ImportRules& rules);
 

@@ -23,7 +23,8 @@ Failure in_own_terms(Failure failure, const nlohmann::json& operations) {
                 .code = "forbidden",
                 .detail = "read and write permission is required for " + key};
     }
-    // Its statuses are only those that Consul's clients expect.
+    // The Consul API uses only the statuses that Consul's clients expect, so the real ones are
+    // restored.
     const std::map<std::string, int> statuses{{"quota-exceeded", 507},
                                               {"storage-limit-reached", 507},
                                               {"storage-full", 507},

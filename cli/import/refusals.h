@@ -6,10 +6,11 @@
 
 namespace gavel::cli {
 
-// A key was changed between the import's look and its write.
+// Returns the failure for a key that changed between the import's read and its write.
 Failure changed_meanwhile(const std::string& key);
 
-// What Consul's API has refused, in the terms of Gavel's own. `operations`: of a transaction.
+// Translates an error of the Consul API into the terms of Gavel's own API. `operations` are those
+// of the failed transaction.
 Failure in_own_terms(Failure failure, const nlohmann::json& operations);
 
 }  // namespace gavel::cli

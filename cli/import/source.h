@@ -8,32 +8,32 @@
 #include "base/result.h"
 #include "cli/arguments/complaint.h"
 
-// What `gavel import` reads of another service.
+// These functions read the keys of another service for `gavel import`.
 namespace gavel::cli {
 
 struct ForeignKey {
-    std::string name{};  // As it is there.
+    std::string name{};  // This is the name in the source.
     std::string value{};
     std::uint64_t flags{};
-    bool is_ephemeral{};  // It belongs to a client that runs.
-    bool is_denied{};     // It may not be read.
+    bool is_ephemeral{};  // The key belongs to a session or a lease.
+    bool is_denied{};  // The source denied read access.
 };
 using ForeignKeys = Result<std::vector<ForeignKey>, Complaint>;
 
-// Of `consul kv export`, or of GET /v1/kv/?recurse.
+// Reads the output of `consul kv export` or of GET /v1/kv/?recurse.
 ForeignKeys read_consul_export(const std::string& path);
-// Of `etcdctl get --prefix "" -w json`.
+// Reads the output of `etcdctl get --prefix "" -w json`.
 ForeignKeys read_etcd_export(const std::string& path);
 
 struct ZooKeeperAddress {
     std::vector<Address> servers{};
-    std::string chroot{};  // Either empty, or a path with a leading slash and no trailing slash.
+    std::string chroot{};  // It is empty, or a path with a leading slash and no trailing slash.
 };
 // Parses a ZooKeeper connection string: HOST[:PORT][,HOST[:PORT]...][/CHROOT].
 Result<ZooKeeperAddress, Complaint> parse_zookeeper_address(const std::string& text);
 
-// The znode at `root` and all below it, but for empty ones that only hold others. It reads from the
-// first server in `address` that accepts a session. All paths are relative to the chroot.
+// Reads the znode at `root` and all its descendants, except empty ones that only contain others. It
+// uses the first server in `address` that accepts a session. All paths are relative to the chroot.
 ForeignKeys read_zookeeper(const std::string& address, const std::string& root);
 
 }  // namespace gavel::cli

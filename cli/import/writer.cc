@@ -16,7 +16,7 @@ ImportWriter::ImportWriter(const Context& context, Note note, const std::optiona
     if (consul) consul_.emplace(std::vector{*consul});
 }
 
-// Before anything is written: the old Consul may still listen at that address.
+// This runs before anything is written, because the old Consul may still listen at that address.
 std::optional<Failure> ImportWriter::check_consul_endpoint() {
     if (!consul_) return std::nullopt;
     const auto refuse = [this](const std::string& why) {
@@ -27,7 +27,7 @@ std::optional<Failure> ImportWriter::check_consul_endpoint() {
     if (greeting->body != "Consul Agent")
         return refuse("is not the --consul-listen address of a Gavel member");
 
-    // In one cluster no read is at an earlier revision than the one before.
+    // Within one cluster, the revisions of successive reads never decrease.
     std::uint64_t latest = 0;
     for (const bool by_consul : {false, true, false}) {
         const auto read = by_consul ? call_consul({.target = "/v1/session/node/-"})
@@ -48,7 +48,8 @@ std::optional<Failure> ImportWriter::check_consul_endpoint() {
     return std::nullopt;
 }
 
-// The client itself knows only Gavel's own words for what may pass.
+// This function retries by itself, because Client recognises only the transient errors of Gavel's
+// own API.
 Result<HttpResponse, Failure> ImportWriter::call_consul(const Call& call,
                                                         const nlohmann::json& operations) {
     for (const auto end = std::chrono::steady_clock::now() + call.patience;;) {
@@ -69,7 +70,7 @@ std::optional<Failure> ImportWriter::learn_schemas() {
     return std::nullopt;
 }
 
-// A schema takes only JSON, so there a bare number is that, too.
+// A schema accepts only JSON, so under a schema even a bare number is stored as JSON.
 std::string ImportWriter::type_of(const std::string& name, const std::string& value) const {
     const bool has_schema =
         std::ranges::any_of(prefixes_with_schemas_,
@@ -139,7 +140,7 @@ std::optional<Failure> ImportWriter::write_alone(const std::string& name, const 
     return std::nullopt;
 }
 
-// Each write replaces only what the list has shown, which may have hidden a key.
+// Each write is conditional on the listed revision, because the listing may have hidden a key.
 std::optional<Failure> ImportWriter::send(Batch& batch) {
     const bool by_consul = &batch == &consul_batch_;
     const Batch taken = std::exchange(batch, {});

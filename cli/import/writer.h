@@ -10,12 +10,12 @@
 
 namespace gavel::cli {
 
-// Writes keys in batches, each through the API that can hold it.
+// Writes keys in batches, each through the API that supports it. One import owns it.
 class ImportWriter {
 public:
     ImportWriter(const Context& context, Note note, const std::optional<Endpoint>& consul);
 
-    // Whether a member of the same cluster serves Consul's API there.
+    // Checks that a member of the same cluster serves the Consul API at the Consul endpoint.
     std::optional<Failure> check_consul_endpoint();
     std::optional<Failure> write(const ImportedKeys& keys);
     std::size_t written() const { return written_; }
@@ -23,7 +23,7 @@ public:
 private:
     struct Batch {
         nlohmann::json operations = nlohmann::json::array();
-        nlohmann::json conditions = nlohmann::json::array();  // Of Gavel's own API.
+        nlohmann::json conditions = nlohmann::json::array();  // Only Gavel's own API uses these.
         std::size_t bytes{};
     };
 

@@ -1,5 +1,5 @@
-// ZooKeeper has no export, so its tree is read by its own protocol: a session, getData and
-// getChildren. Numbers are big-endian, and each text and message follows its length.
+// ZooKeeper has no export, so this file reads its tree through its own protocol, with a session,
+// getData and getChildren. Numbers are big-endian, and each string and message has a length prefix.
 #include <algorithm>
 #include <boost/asio/read.hpp>
 #include <boost/asio/write.hpp>
@@ -17,7 +17,7 @@ void append_int32(std::string& out, std::size_t number) {
     for (const unsigned shift : {24U, 16U, 8U, 0U}) out += static_cast<char>(number >> shift);
 }
 
-// Reads the fields of one message. Beyond its end all are empty.
+// Reads the fields of one message. Fields beyond its end are empty.
 class ZooMessage {
 public:
     explicit ZooMessage(std::string bytes) : bytes_(std::move(bytes)) {}
@@ -31,7 +31,7 @@ public:
         for (const char byte : take(4)) number = number << 8U | static_cast<unsigned char>(byte);
         return static_cast<std::int32_t>(number);
     }
-    // A length of -1 stands for null.
+    // A length of -1 means null.
     std::string text() { return take(static_cast<std::size_t>(std::max(int32(), 0))); }
     bool is_whole() const { return is_whole_; }
 
@@ -45,7 +45,7 @@ class ZooSession {
 public:
     explicit ZooSession(std::string chroot) : chroot_(std::move(chroot)) {}
 
-    // After each of these, trouble() tells whether the connection still counts.
+    // After open() or request(), failure() is non-empty if the session is no longer usable.
     void open(const Address& address) {
         const auto dialling =
             net::dial(io_, {.addresses = {address}}, [this](net::DialResult dialled) {
@@ -53,11 +53,11 @@ public:
                         : void(trouble_ = dialled.error().why);
             });
         io_.run();
-        std::string hello(12, '\0');  // The protocol's version, and the last change seen.
-        append_int32(hello, 30'000);  // The session's timeout.
-        hello.append(8, '\0');        // No session yet.
+        std::string hello(12, '\0');  // These are the protocol version and the last seen zxid.
+        append_int32(hello, 30'000);  // This is the session timeout.
+        hello.append(8, '\0');  // The session ID is zero for a new session.
         append_int32(hello, 16);
-        hello.append(17, '\0');  // Its password, and that the server must have a quorum.
+        hello.append(17, '\0');  // The password is empty, and the server must have a quorum.
         exchange(hello);
     }
 
@@ -66,13 +66,14 @@ public:
     static constexpr std::int32_t no_node = -101;
     static constexpr std::int32_t no_right = -102;
 
-    // Gives ZooKeeper's error, 0 for none, and the rest of the answer.
+    // Returns ZooKeeper's error code, which is 0 on success, and the rest of the response.
     std::pair<std::int32_t, ZooMessage> ask(std::size_t operation, const std::string& relative) {
         const std::string path = relative == "/" && !chroot_.empty() ? chroot_ : chroot_ + relative;
         std::string request;
         for (const std::size_t number : {++requests_, operation, path.size()})
             append_int32(request, number);
-        ZooMessage answer = exchange(request + path + '\0');  // Without a watch.
+        // The last byte means that no watch is set.
+        ZooMessage answer = exchange(request + path + '\0');
         answer.take(12);
         const std::int32_t error = answer.int32();
         if (error != 0 && error != no_node && error != no_right)
@@ -129,14 +130,14 @@ private:
     std::string trouble_;
 };
 
-// Adds the znode to `keys`, and gives the paths of its children.
+// Adds the znode to `keys`, and returns the paths of its children.
 std::vector<std::string> read_znode(ZooSession& session, const std::string& path,
                                     std::vector<ForeignKey>& keys) {
     auto [error, data] = session.ask(ZooSession::get_data, path);
     if (error == ZooSession::no_right) keys.push_back({.name = path, .is_denied = true});
     if (error != 0) return {};
     ForeignKey key{.name = path, .value = data.text()};
-    data.take(44);  // Changes, times and versions.
+    data.take(44);  // This skips zxids, times and versions.
     key.is_ephemeral = data.take(8) != std::string(8, '\0');
     data.take(4);
     const bool has_children = data.int32() > 0;

@@ -35,7 +35,7 @@ BreakLookout::BreakLookout(std::string lock, std::string session, std::uint64_t 
 BreakLookout::Sight BreakLookout::look(Client& client, Patience patience) {
     if (is_broken_) return Sight::a_break;
     const auto deadline = std::chrono::steady_clock::now() + patience.all;
-    // The events alone would tell, but those of thousands who share the lock are many.
+    // The events alone would suffice, but a lock that thousands of sessions share has too many.
     const std::string target = "/v1/locks/" + percent_encode(lock_) +
                                "?token=" + std::to_string(token_) +
                                "&session=" + percent_encode(session_);
@@ -58,10 +58,11 @@ BreakLookout::Sight BreakLookout::read_events(Client& client, std::chrono::milli
     while (std::chrono::steady_clock::now() < deadline) {
         const auto page =
             call_json(client, read_until(target + std::to_string(since_), each, deadline));
-        // It does not hold the lock any more, and may not read why.
+        // The session no longer holds the lock, and is not allowed to read why.
         is_broken_ = !page && page.error().code == "forbidden";
         if (is_broken_) return Sight::a_break;
-        // Where the history has dropped the oldest events, the others may still tell.
+        // If the history has dropped the oldest events, the remaining ones may still show the
+        // break.
         const auto next = page ? revision_in(*page, "since")
                                : revision_in(parse_json(page.error().body), "oldest_revision");
         const bool moves_on = next > since_;

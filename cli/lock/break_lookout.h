@@ -8,22 +8,23 @@
 
 namespace gavel::cli {
 
-// Finds out whether somebody has broken a lock that a session was granted. That the session holds
-// it no more does not tell: it may have released it, or lapsed.
-// A forced release can go unreported if the history drops it, or if the command acquires the lock
-// again, before the next check.
+// Detects whether a lock that a session was granted has been broken. It is not enough that the
+// session no longer holds it, because the session may have released it or expired. A forced release
+// can go unreported if the history drops it, or if the command acquires the lock again, before the
+// next check. `gavel lock` owns the detector, and one thread uses it at a time.
 class BreakLookout {
 public:
     BreakLookout(std::string lock, std::string session, std::uint64_t token);
 
-    enum class Sight { no_break, a_break, none };  // None: no member told in time.
+    // `unknown` means that no member responded in time.
+    enum class Sight { no_break, a_break, none };
 
     struct Patience {
-        std::chrono::milliseconds each{};  // With one member.
+        std::chrono::milliseconds each{};  // This limits the attempt at one member.
         std::chrono::milliseconds all{};
     };
 
-    // The next look goes on where this one has ended.
+    // The next check continues at the revision where this one stopped.
     Sight look(Client& client, Patience patience);
 
 private:

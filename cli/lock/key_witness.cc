@@ -10,10 +10,10 @@ namespace gavel::cli {
 namespace {
 
 constexpr int saw_an_interrupt = 1;
-constexpr int announcement = SIGURG;  // Other programs ignore it.
+constexpr int announcement = SIGURG;  // Other programs ignore this signal.
 
-// Runs after fork() in a program with threads, so it allocates nothing. The question is a real-time
-// signal, for that comes behind an INT that waits.
+// Runs after fork() in a program with threads, so it allocates nothing. The request to exit is a
+// real-time signal, because that is delivered after a pending SIGINT.
 [[noreturn]] void bear_witness(pid_t parent, const sigset_t& all) {
     ::prctl(PR_SET_NAME, "key-witness");
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -48,7 +48,7 @@ pid_t place_witness(pid_t group) {
 bool hear_witness(pid_t witness) {
     if (witness <= 0) return false;
     ::kill(witness, SIGRTMIN);
-    // It ends within the group, so that the kernel wakes what is left stopped there.
+    // The detector exits inside the group, so that the kernel wakes any stopped process left there.
     int status = 0;
     do {
         ::kill(witness, SIGCONT);

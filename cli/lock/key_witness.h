@@ -2,15 +2,17 @@
 
 #include <sys/types.h>
 
-// While a child has the terminal, ^C comes to its group alone, and its status does not tell that
-// from an INT that was sent to it. A witness is a small process in that group.
+// While a child has the terminal, only its process group receives ^C, and its exit status does not
+// distinguish that from a SIGINT sent with kill. The detector is a small process in that group
+// which can tell the difference.
 namespace gavel::cli {
 
-// -1: there is no room for another process.
+// Returns the detector's PID, or -1 if no process can be created.
 pid_t place_witness(pid_t group);
-// Ends it. Whether ^C came to the group.
+// Stops the detector, and returns whether the group received ^C.
 bool hear_witness(pid_t witness);
-// Sends INT to our own group. The witness of a `gavel` around this one takes it for ^C.
+// Sends SIGINT to this process's group, so that the detector of an enclosing `gavel` counts it as
+// ^C.
 void pass_key_on();
 
 }  // namespace gavel::cli

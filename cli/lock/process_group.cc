@@ -16,7 +16,7 @@ namespace gavel::cli {
 
 namespace {
 
-// The fields of proc_pid_stat(5) behind the name, which may hold anything.
+// Returns the fields of proc_pid_stat(5) after the name, which may contain any character.
 std::istringstream status_of(pid_t process) {
     std::ifstream file("/proc/" + std::to_string(process) + "/stat");
     std::string text;
@@ -24,7 +24,7 @@ std::istringstream status_of(pid_t process) {
     return std::istringstream(text.substr(text.rfind(')') + 1));
 }
 
-// What a process is to a group. The dead wait to be buried; those that are gone have been.
+// Describes a process in relation to a group. A zombie has not been reaped yet; a gone one has.
 enum class Standing { gone, foreign, dead, stopped, running };
 
 Standing standing_of(pid_t process, pid_t group) {
@@ -38,7 +38,8 @@ Standing standing_of(pid_t process, pid_t group) {
     for (int i = 0; i < 14; ++i) fields >> passed_over;
     int threads = 0;
     fields >> threads;
-    // Of a process whose first thread alone has ended the others go on.
+    // If only the main thread has exited, the process shows as a zombie while its other threads
+    // run.
     if (state == 'Z' && threads <= 1) return Standing::dead;
     return state == 'T' ? Standing::stopped : Standing::running;
 }
@@ -47,7 +48,7 @@ bool lives(Standing standing) {
     return standing == Standing::stopped || standing == Standing::running;
 }
 
-// None: they cannot be listed.
+// Returns nothing if the processes cannot be listed.
 std::optional<std::vector<pid_t>> all_processes() {
     std::vector<pid_t> processes;
     std::error_code error;
@@ -80,7 +81,7 @@ bool has_a_stopped_process(pid_t group) {
 
 bool GroupCensus::may_live() {
     if (::kill(-group_, 0) != 0) return errno == EPERM;
-    // The dead count there until they are buried, and many a container's first process buries none.
+    // kill() also counts zombies, and the init process of many containers never reaps them.
     for (int search = 0; search < 2; ++search) {
         if (living_ > 0 && lives(standing_of(living_, group_))) return true;
         if (finds_the_dead_alone()) return false;
@@ -88,8 +89,8 @@ bool GroupCensus::may_live() {
     return true;
 }
 
-// One that forks and ends during the search leaves a child that is not on the list. So the search
-// counts only if all that have ended had done so before it began.
+// A process that forks and exits during the scan leaves a child that is not on the list. The scan
+// is therefore conclusive only if all exited processes had exited before it began.
 bool GroupCensus::finds_the_dead_alone() {
     living_ = 0;
     std::set<pid_t> settled;

@@ -4,27 +4,29 @@
 
 #include <set>
 
-// What /proc tells of processes that are not our children.
+// These functions use /proc to inspect processes that are not children of this one.
 namespace gavel::cli {
 
 bool is_or_descends_from(pid_t process, pid_t ancestor);
 bool has_a_stopped_process(pid_t group);
 
-// Finds out when the last process of a group has ended. It sends the group no signal: STOP and CONT
-// can leave a process stopped that forks just then, or make the kernel hang up on the group.
+// Detects when the last process of a group has exited. It sends the group no signal, because
+// SIGSTOP and SIGCONT can leave a forking process stopped, or make the kernel send SIGHUP to the
+// group. Child owns it and uses it on its own thread.
 class GroupCensus {
 public:
     explicit GroupCensus(pid_t group) : group_(group) {}
 
-    // True also where that cannot be told yet: ask again a little later.
+    // Also returns true if the answer is not known yet, so the caller should ask again later.
     bool may_live();
 
 private:
     bool finds_the_dead_alone();
 
     pid_t group_;
-    pid_t living_ = 0;           // One that lived at the last search.
-    std::set<pid_t> settled_{};  // Those that an earlier search found ended, or in another group.
+    pid_t living_ = 0;  // This process was alive at the last scan.
+    // An earlier scan found these processes exited or in another group.
+    std::set<pid_t> settled_{};
 };
 
 }  // namespace gavel::cli

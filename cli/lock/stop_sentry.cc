@@ -17,7 +17,8 @@ namespace {
 
 constexpr int sentry_interval_ms = 20;
 
-// `status` is an open proc_pid_stat(5): the state follows the name, which may hold anything.
+// `status` is an open proc_pid_stat(5). The state follows the name, which may contain any
+// character.
 bool shows_a_stop(int status) {
     std::array<char, 128> bytes{};
     if (::pread(status, bytes.data(), bytes.size() - 1, 0) <= 0) return false;
@@ -30,7 +31,7 @@ bool shows_a_stop(int status) {
 [[noreturn]] void stand_sentry(int status, pid_t parent, pid_t group, const Warden& warden) {
     ::setpgid(0, 0);
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-    // A CONT may come before the parent has stopped, so it is repeated.
+    // SIGCONT is repeated, because it may arrive before the parent has stopped.
     while (::getppid() == parent) {
         ::poll(nullptr, 0, sentry_interval_ms);
         if (!shows_a_stop(status) && !warden.has_killed())

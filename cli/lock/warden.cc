@@ -51,9 +51,9 @@ void Warden::keep_watch(pid_t parent, pid_t group, const Lease& lease, OnLost on
     sigfillset(&all);
     ::sigprocmask(SIG_SETMASK, &all, nullptr);
     ::setsid();
-    ::prctl(PR_SET_NAME, "lock-warden");  // `pkill gavel` must not find it.
+    ::prctl(PR_SET_NAME, "lock-warden");  // `pkill gavel` must not match it.
     ::prctl(PR_SET_PDEATHSIG, SIGHUP);
-    ::closefrom(0);  // Readers of a pipe would wait for it.
+    ::closefrom(0);  // Otherwise, the reader of an inherited pipe would wait for this process.
 
     // If gavel is killed, the command receives TERM, the rest of its group receives TERM once the
     // command has exited, and all receive KILL after the grace period. If gavel is only stopped,
@@ -67,11 +67,12 @@ void Warden::keep_watch(pid_t parent, pid_t group, const Lease& lease, OnLost on
             if (on_lost == OnLost::kill) break;
             grace_until = BootClock::now() + lease.grace();
         }
-        // The kernel has sent the command TERM. A second one would cut its tidying short.
+        // The kernel has already sent the command SIGTERM. A second one would interrupt its
+        // cleanup.
         const bool is_time = grace_until != BootClock::time_point::max() && ::kill(group, 0) != 0;
         if (is_time && !std::exchange(has_asked, true)) ::kill(-group, SIGTERM);
         ::sigtimedwait(&all, nullptr, &nap);
-        // The number of a group that has ended may become another's.
+        // The ID of a group that has exited may be reused.
         if (::kill(-group, 0) != 0 && errno == ESRCH) ::_exit(0);
     }
     shared_->has_killed = true;

@@ -6,9 +6,9 @@
 
 namespace gavel::cli {
 
-// `gavel lock` may be killed or frozen while its command runs on. For as long as this object lives,
-// a small process in a session of its own ends the command's group in that case, before the lock
-// can be another's.
+// `gavel lock` may be killed or frozen while its command keeps running. While this object exists, a
+// small process in its own session then terminates the command's group, before another client can
+// acquire the lock. The supervisor owns it and uses it on the main thread.
 class Warden {
 public:
     Warden(pid_t group, const Lease& lease, OnLost on_lost);
@@ -16,9 +16,9 @@ public:
     Warden(const Warden&) = delete;
     Warden& operator=(const Warden&) = delete;
 
-    // False: there is no room for another process.
+    // Returns false if no watchdog is needed or no process can be created.
     bool stands() const { return pid_ > 0; }
-    // When this process would kill the group itself. The warden waits a little longer.
+    // Sets when gavel itself would kill the group. The watchdog waits slightly longer.
     void set_deadline(BootClock::time_point kill_at);
     bool has_killed() const;
 

@@ -8,7 +8,8 @@
 namespace gavel::cli {
 
 void Messages::say(const std::string& message, Tone tone) {
-    // Warnings may come for days. Bad news end the work, and so are few.
+    // Warnings may accumulate for days, so they are limited. Errors end the command, so they are
+    // few.
     constexpr std::size_t owed_bytes_max = 4'096;
     if (tone != Tone::bad && owed_.size() > owed_bytes_max) return;
     owed_ += context_.line_for(message, tone);

@@ -7,17 +7,17 @@
 
 namespace gavel::cli {
 
-// Messages of work that must not wait for a reader. What standard error does not take at once is
-// owed, and follows in order.
+// Writes messages to standard error without waiting for a slow reader. What cannot be written at
+// once is queued and written later, in order. `gavel lock` owns it and uses it on the main thread.
 class Messages {
 public:
     explicit Messages(const Context& context) : context_(context) {}
 
     void say(const std::string& message, Tone tone = Tone::plain);
     bool are_owed() const { return !owed_.empty(); }
-    // Takes a moment at most.
+    // Writes as much of the queue as possible, and blocks only briefly.
     void try_again();
-    // The last try. It waits a little if bad news are owed.
+    // Makes a last attempt. It waits up to two seconds if an error is still queued.
     void finish();
 
 private:

@@ -3,10 +3,10 @@
 #include <string>
 #include <string_view>
 
-// Names of keys that only Consul's API can write (docs/consul.md).
+// These functions recognise key names that only the Consul API can write (docs/consul.md).
 namespace gavel::cli {
 
-// Consul's API redirects such a path, so the key has to go in a transaction.
+// The Consul API redirects such a path, so the key must be written in a transaction.
 inline bool has_odd_segment(std::string_view name) {
     const std::string path = '/' + std::string(name) + (name.ends_with('/') ? "" : "/");
     return path.find("//") != std::string::npos || path.find("/./") != std::string::npos ||

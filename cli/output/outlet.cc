@@ -22,7 +22,8 @@ constexpr std::size_t unwritten_bytes_max = 64U << 10U;
 constexpr milliseconds longest_write{20};
 constexpr milliseconds time_for_last_words{500};
 
-// While it lives that signal interrupts a call of this thread, and does nothing else.
+// While this object exists, the signal interrupts this thread's system calls and has no other
+// effect.
 class Harmless {
 public:
     explicit Harmless(int signal) : signal_(signal) {
@@ -47,7 +48,7 @@ private:
     sigset_t mask_before_{};
 };
 
-// Takes what was written off the text. False: the descriptor has failed.
+// Removes the written bytes from `text`. Returns false if the descriptor has failed.
 bool write_some(int descriptor, std::string_view& text, std::size_t most) {
     const auto count = ::write(descriptor, text.data(), std::min(text.size(), most));
     if (count < 0) return errno == EINTR || errno == EAGAIN;
@@ -55,14 +56,15 @@ bool write_some(int descriptor, std::string_view& text, std::size_t most) {
     return true;
 }
 
-// Of a descriptor with O_NONBLOCK a write does not wait by itself.
+// A write to a descriptor with O_NONBLOCK does not wait by itself.
 bool await_room(int descriptor, milliseconds patience) {
     pollfd sink{.fd = descriptor, .events = POLLOUT, .revents = 0};
     return ::poll(&sink, 1, static_cast<int>(patience.count())) > 0;
 }
 
-// A terminal says that it has room when it has a few bytes, and others may fill a pipe first.
-// O_NONBLOCK would apply to all who share the descriptor, so a timer ends the write.
+// A terminal reports that it is writable when only a few bytes fit, and other processes may fill a
+// pipe first. O_NONBLOCK would affect all who share the descriptor, so a timer interrupts the
+// write.
 bool write_briefly(int descriptor, std::string_view& text) {
     const Harmless alarm(SIGURG);
     sigevent event{};

@@ -10,15 +10,15 @@
 
 namespace gavel::cli {
 
-// The buffer of standard output or standard error. Where a SignalQueue holds the signals back, a
-// reader that has stopped would hold them back for good. So a write fails once the process is told
-// to end and the reader has had a last moment.
+// Buffers standard output or standard error. While a SignalQueue blocks the signals, a stalled
+// reader would delay them forever. A write therefore fails once the process has been asked to exit
+// and a short grace period has passed. main() owns the buffers.
 class Outlet : public std::streambuf {
 public:
     explicit Outlet(int descriptor);
 
-    // Waits that long and a moment more. Gives the bytes that are done with: all of them if the
-    // descriptor has failed. A reader that has gone ends nothing.
+    // Waits slightly longer than `patience` at most. Returns the number of bytes consumed, which is
+    // all of them if the descriptor has failed. A closed pipe does not terminate the process.
     std::size_t write_within(std::string_view text, std::chrono::milliseconds patience) const;
 
 protected:
@@ -37,7 +37,8 @@ private:
     std::optional<Clock::time_point> last_moment_;
 };
 
-// As Outlet::write_within, if the stream has an outlet. Any other takes all at once.
+// Calls OutputBuffer::write_within() if the stream has such a buffer. Otherwise, it writes all text
+// at once.
 std::size_t write_within(std::ostream& stream, std::string_view text,
                          std::chrono::milliseconds patience);
 

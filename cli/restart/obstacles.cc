@@ -7,17 +7,17 @@
 namespace gavel::cli {
 namespace {
 
-// Empty: nothing.
+// Returns an empty string if the voter is healthy.
 std::string trouble_of(const KnownMember& voter, const MemberStatus& view, std::uint64_t since) {
     if (has_alarm_about(view.alarms, AlarmCode::state_diverged, voter.id))
         return "has a diverged state";
     if (!voter.is_heard() || !voter.is_connected) return "is unreachable";
     if (has_alarm_about(view.alarms, AlarmCode::member_disk_unwritable, voter.id))
         return "cannot write to its disk";
-    // One that drains answers everything, and is certain to stop.
+    // A draining member still responds to everything, but is certain to stop.
     if (!voter.is_ready) return "is not ready";
     if (!voter.lag || *voter.lag > KnownMember::lag_limit) return "has not caught up";
-    // A program of level 1 tells its hash only at every 1,024th slot, which may be hours away.
+    // A member at level 1 reports its hash only at every 1,024th slot, which may be hours away.
     if (voter.newest_level > 1 && voter.compared.value_or(since) < since) {
         return "has not had its state verified yet";
     }

@@ -9,20 +9,21 @@
 
 namespace gavel::cli {
 
-// Only the running process has that member's whole state. So not even a lone member should stop.
+// Returns a reason if the member's state file is corrupt. Only the running process then has its
+// whole state, so not even a single-member cluster should stop.
 std::optional<std::string> damage_at(const Asked& own);
 
-// What speaks against stopping the member `stopping` now, as the member that was asked sees it.
-// Each is a clause, such as "n2 is not heard from". The other voters must have been found to have
-// its state at the slot `since` or later. Pure.
+// Returns why the member `stopping` should not stop now, as seen by the queried member. Each reason
+// is a clause such as "n2 is unreachable". The other voters' states must have been verified at the
+// slot `since` or later. The function is pure.
 std::vector<std::string> obstacles_to_stop(const Asked& view, std::uint64_t stopping,
                                            std::uint64_t since);
 
-// The same, and the others must be a majority without it.
+// Works like obstacles_to_stop(), and also requires a quorum without the member.
 std::vector<std::string> obstacles_to_stay_away(const Asked& own, std::uint64_t since);
 
-// The lock is held for a member that was removed, or that is well again after its time has passed.
-// Nobody is left to release it.
+// Returns whether the restart lock is held for a member that was removed, or that is healthy again
+// after its deadline. No run is left to release the lock in those cases.
 bool has_left_its_turn(const Asked& view, const Turns& turns);
 
 std::string in_one_line(const std::vector<std::string>& clauses);

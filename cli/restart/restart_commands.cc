@@ -1,4 +1,4 @@
-// What a service manager, a package or a container asks of one member.
+// Service managers, packages and containers run these commands against a single member.
 
 #include <CLI/CLI.hpp>
 #include <memory>
@@ -32,7 +32,7 @@ bool has_one_endpoint(const Context& context) {
     return false;
 }
 
-// `field` names the answer for programs.
+// `field` names the result in JSON output.
 int print_verdict(const Context& context, const char* field, const std::string& words,
                   const std::string& why_not) {
     const bool holds = why_not.empty();
@@ -55,8 +55,8 @@ int tell_if_it_can_stop(const Context& context) {
         if (!own.answered()) return context.fail(own.error, own.distinct_code());
         if (!since) since = own.status.applied;
         const auto obstacles = obstacles_to_stay_away(own, *since);
-        // Only a comparison is worth waiting for.
-        // So is the first word of a voter that has just been met.
+        // Only a state comparison is worth a long wait. A voter that has just connected gets one
+        // second to report.
         const bool may_tell = std::chrono::steady_clock::now() < end - 9s;
         const bool is_settled =
             obstacles.empty() || (!obstacles_to_stay_away(own, 0).empty() && !may_tell);

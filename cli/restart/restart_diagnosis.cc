@@ -21,7 +21,7 @@ Finding of_turn_holder(const Survey& survey, const KnownMember& member) {
     if (turns.restart)
         return {Finding::Level::note, "restarting", member.name, "the member is restarting",
                 "Wait."};
-    // Only the member itself knows with whom its state was compared.
+    // Only the member itself knows with which voters its state was compared.
     const Asked* own = survey.find(member.id);
     const auto obstacles = own != nullptr ? obstacles_to_stop(*own, member.id, turns.token)
                                           : obstacles_to_stop(*survey.best(), member.id, 0);
@@ -39,7 +39,7 @@ std::vector<Finding> diagnose_restarts(const Survey& survey) {
     constexpr std::size_t why_columns_max = 300;
     const Turns& turns = survey.turns;
     std::vector<Finding> found;
-    // The next restart frees such a lock by itself.
+    // The next restart releases an abandoned lock by itself.
     const bool is_taken = turns.holder && !has_left_its_turn(*survey.best(), turns);
     for (const KnownMember& member : survey.best()->members) {
         if (const auto note = turns.notes.find(member.name); note != turns.notes.end()) {

@@ -6,7 +6,8 @@
 
 namespace gavel::cli {
 
-// Whose restart waits, for whom, and why one has ended. Pure; somebody must have answered.
+// Reports which restarts are waiting and for whom, and why one has failed. The function is pure. At
+// least one member must have responded.
 std::vector<Finding> diagnose_restarts(const Survey& survey);
 
 }  // namespace gavel::cli

@@ -9,15 +9,15 @@
 namespace gavel::cli {
 
 struct RestartOptions {
-    std::string check{};   // For the shell. Empty: none.
-    std::string verify{};  // Likewise, once the member is back.
+    std::string check{};  // This shell command runs before the restart, unless it is empty.
+    std::string verify{};  // This one runs once the member is ready again.
     std::chrono::milliseconds ready_within = ready_within_default;
-    bool rescues = false;    // A member that does not serve is restarted at once.
-    bool goes_back = false;  // Likewise, and the members that wait keep their programs.
+    bool rescues = false;  // A member that is not ready is restarted at once.
+    bool goes_back = false;  // This implies `rescues`, and cancels the waiting restarts.
 };
 
-// Runs the context's command when the member at its one endpoint can be spared, and keeps the turn
-// until that member is back. Returns the process's exit code.
+// Runs the context's command when the member at its single endpoint can be stopped safely, and
+// holds the restart lock until that member is ready again. Returns the process's exit code.
 int restart_in_turn(const Context& context, const RestartOptions& options);
 
 }  // namespace gavel::cli

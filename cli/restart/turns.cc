@@ -17,7 +17,7 @@ constexpr std::string_view restart_session = "restart of ";
 
 std::string name_for(const std::string& member) { return std::string(turn_lock) + '/' + member; }
 
-// Any client may have written there, so no form is taken for granted.
+// Any client may have written the value, so its form is not trusted.
 nlohmann::json field_of(const nlohmann::json& object, const char* name) {
     return object.is_object() ? object.value(name, nlohmann::json()) : nlohmann::json();
 }
@@ -75,7 +75,8 @@ std::vector<Turns::Place> Turns::runs_of(const std::string& member) const {
 }
 
 std::optional<std::string> Turns::overdue() const {
-    // A member that was ready at the last moment settles, and its run has to notice that.
+    // A member that became ready at the last moment must still settle, and its run must notice
+    // that.
     constexpr auto grace = settling + std::chrono::seconds(1);
     if (!holder || !restart || restart->lasts <= restart->ready_within + grace) return std::nullopt;
     return holder->called() + " was not ready within " + format_duration(restart->ready_within) +
@@ -101,7 +102,7 @@ Result<Turns, Failure> read_turns(Client& client, Call how, bool stale,
         if (!own && own.error().status != 400) return own.error();
         if (own) turns.restart = restart_in(*own, turns.holder->session);
     }
-    // Read after the lock: a note is written before the lock is given up.
+    // The notes are read after the lock, because a note is written before the lock is released.
     const auto keys = get("/v1/config?prefix=" + name_for("") + "&keys_only=true&limit=500&");
     if (!keys) return keys.error();
     for (const auto& key : field_of(*keys, "items")) {
@@ -124,7 +125,7 @@ std::string session_name_of_restart(const std::string& member) {
     return std::string(restart_session) + member;
 }
 
-// The place in the queue is the session's, so nobody has to wait for the answer.
+// The place in the queue belongs to the session, so the caller need not wait for the response.
 Call queue_for_turn_call(const std::string& session) {
     return {.method = "PUT",
             .target = "/v1/locks/" + std::string(turn_lock) + "?wait=10m",

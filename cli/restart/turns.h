@@ -11,16 +11,17 @@
 #include "cli/client/client.h"
 #include "doctor/member_status.h"
 
-// What the cluster knows of restarts in turn (docs/upgrade.md, "Rolling restart"). It stands in
-// ordinary locks and keys, so members need no rules for it:
-//   the lock gavel/restart        whose turn it is, and who waits
-//   the lock gavel/restart/NAME   that member is restarting
-//   the key gavel/restart/NAME    why its last restart did not end well
+// This is the cluster's record of rolling restarts (docs/upgrade.md, "Rolling restart"). It
+// consists of ordinary locks and keys, so members need no special rules:
+// - The lock gavel/restart decides which member restarts next, and queues the others.
+// - The lock gavel/restart/NAME is held while that member is restarting.
+// - The key gavel/restart/NAME is a note that says why its last restart failed.
 namespace gavel::cli {
 
 inline constexpr const char* turn_lock = "gavel/restart";
 inline constexpr std::chrono::minutes ready_within_default{5};
-// A program that dies right after its start must not reach the next host.
+// A member must stay healthy this long, so that a version that crashes right after its start does
+// not reach the next host.
 inline constexpr std::chrono::seconds settling{5};
 
 struct Turns {
@@ -28,36 +29,39 @@ struct Turns {
         std::string session{};
         std::string session_name{};
 
-        // Empty: the session is no restart's, but that of somebody who holds restarts up.
+        // Returns an empty string if the session belongs to a client that blocks restarts, not to a
+        // run.
         std::string member() const;
         std::string called() const;
-        std::uint64_t number() const;  // The revision that opened the session.
+        std::uint64_t number() const;  // Returns the revision that created the session.
     };
     struct Restart {
         std::chrono::milliseconds lasts{};
         std::chrono::milliseconds ready_within = ready_within_default;
-        std::uint64_t boot = 0;  // Of the member before.
+        std::uint64_t boot = 0;  // This is the member's boot ID before the restart.
     };
     struct Note {
         std::string why{};
-        bool ends_turn = false;  // Those who waited meanwhile keep their programs.
+        bool ends_turn = false;  // The runs that were waiting are cancelled.
         std::uint64_t revision = 0;
     };
 
     std::uint64_t revision = 0;
     std::optional<Place> holder{};
     std::uint64_t token = 0;
-    std::optional<Restart> restart{};  // The holder's, once it has begun.
+    std::optional<Restart> restart{};  // This is the holder's restart, once it has begun.
     std::vector<Place> queue{};
-    std::map<std::string, Note> notes{};  // By member.
+    std::map<std::string, Note> notes{};  // The keys are member names.
 
-    bool has(const std::string& session) const;  // It holds the lock, or waits.
+    // Returns whether the session holds the lock or waits for it.
+    bool has(const std::string& session) const;
     std::vector<Place> runs_of(const std::string& member) const;
-    // Why the holder's restart counts as failed; none: it does not.
+    // Returns why the holder's restart counts as failed, or nothing if it does not.
     std::optional<std::string> overdue() const;
 };
 
-// `how` gives the patience. A stale look needs no leader. Only the notes of `members` are read.
+// `how` supplies the time limits. A stale read needs no leader. Only the notes of `members` are
+// read.
 Result<Turns, Failure> read_turns(Client& client, Call how, bool stale,
                                   const std::vector<doctor::KnownMember>& members);
 
@@ -65,7 +69,7 @@ std::string session_name_of_restart(const std::string& member);
 Call queue_for_turn_call(const std::string& session);
 Call begin_restart_call(const std::string& member, const std::string& session,
                         const Turns::Restart& restart);
-// Only a restart that has done no harm releases that lock itself.
+// Only a harmless restart releases that lock explicitly.
 Call end_restart_call(const std::string& member, const std::string& session);
 Result<bool, Failure> has_ended_well(Client& client, const Turns::Place& restarted);
 Call put_note_call(const std::string& member, const Turns::Note& note);

@@ -97,7 +97,7 @@ TEST(Diagnosis, CountsAVoterThatTheLeaderHearsThoughWeDoNot) {
 TEST(Diagnosis, IsUnsureOfAVoterThatCannotBeAskedIfNobodyKnowsBetter) {
     doctor::MemberStatus asked;
     doctor::ClusterView picture{
-        .best = &asked, .members = {{.id = 2, .voter = true}}, .out_of_reach = {2}};
+        .reference = &asked, .members = {{.id = 2, .voter = true}}, .unqueryable = {2}};
     EXPECT_EQ(doctor::margin_of(picture).alive, 0U);
     EXPECT_EQ(doctor::margin_of(picture).unsure, 1U);
 
@@ -208,7 +208,7 @@ TEST(Diagnosis, BelievesAlarmsOfSilenceWhateverTheListsSay) {
 
 TEST(Diagnosis, ShowsTheAlarmsOfFoundersThatWait) {
     auto survey = healthy();
-    for (auto& asked : survey.asked) asked.status.is_founding = true;
+    for (auto& asked : survey.asked) asked.status.is_bootstrapping = true;
     survey.asked[1].status.alarms = {make_alarm(AlarmCode::disk_space_low)};
 
     EXPECT_THAT(found(survey), ElementsAre("problem not-founded n1, n2, n3", "problem alarm n2"));
@@ -312,7 +312,7 @@ TEST(Diagnosis, AdvisesNoRemovalOfTheMemberThatHasTheNameOfAWipedOneNow) {
     wiped.status.id = 9;
     wiped.status.leader = 0;
     wiped.status.role = "follower";
-    wiped.status.is_founding = true;
+    wiped.status.is_bootstrapping = true;
     survey.asked.push_back(wiped);
 
     EXPECT_THAT(found(survey), ElementsAre("problem member-removed http://10.0.0.9:7400"));

@@ -12,12 +12,12 @@
 
 namespace gavel::cli::test {
 
-// While it lives a descriptor of this process is a pipe that is full. Nobody reads it for the first
-// five seconds: whoever is held up by it is late, and not for ever.
+// While this object exists, a descriptor of this process is a full pipe. The pipe is drained after
+// five seconds, so code that blocks on it is late but does not hang.
 class FullPipe {
 public:
     explicit FullPipe(int descriptor) : descriptor_(descriptor), before_(::dup(descriptor)) {
-        std::fflush(nullptr);  // What waits to be written would wait for the pipe.
+        std::fflush(nullptr);  // Buffered output would otherwise block on the pipe.
         if (::pipe2(pipe_.data(), O_CLOEXEC | O_NONBLOCK) != 0) return;
         while (::write(pipe_[1], "x", 1) == 1) {
         }
@@ -26,7 +26,8 @@ public:
         sigset_t all;
         sigset_t before;
         sigfillset(&all);
-        pthread_sigmask(SIG_SETMASK, &all, &before);  // They are for whoever waits for them.
+        // The reader must not take the signals of the code under test.
+        pthread_sigmask(SIG_SETMASK, &all, &before);
         reader_ = std::thread([this] {
             for (int i = 0; i < 500 && !over_; ++i) {
                 std::this_thread::sleep_for(std::chrono::milliseconds(10));

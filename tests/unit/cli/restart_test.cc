@@ -12,7 +12,7 @@ using testing::ElementsAre;
 using testing::Field;
 using testing::IsEmpty;
 
-// What n1 sees of a cluster whose states were all found equal at slot 100.
+// Returns n1's view of a cluster whose states were all verified at slot 100.
 Asked compared_view(std::size_t members = 3) {
     Asked view = test::healthy(members).asked.front();
     for (KnownMember& member : view.members) {

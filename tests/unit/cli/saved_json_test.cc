@@ -11,7 +11,7 @@ namespace {
 
 using namespace std::string_view_literals;
 
-// The text, or the complaint without the file's name.
+// Returns the text, or the error without the file's name.
 std::string saved(std::string_view bytes) {
     const int file = ::memfd_create("saved", 0);
     EXPECT_EQ(::write(file, bytes.data(), bytes.size()), std::ssize(bytes));

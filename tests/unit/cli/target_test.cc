@@ -22,7 +22,7 @@ cert = "~/me.crt"
 cert-key = "me.key"
 )";
 
-// The endpoints with blanks between, or the complaint.
+// Returns the endpoints separated by spaces, or the error.
 std::string chosen_by(const std::string& text, const Target& flags, const Target& variables = {}) {
     const gavel::test::ScratchFile file(text);
     const auto found = find_destination(flags, variables, {.clusters_file = file.path()});
