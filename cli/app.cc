@@ -292,7 +292,7 @@ int run_gavel(const std::vector<std::string>& arguments, const Surroundings& sur
     const int code = action(context);
     const auto credentials =
         context.endpoints.empty() ? nullptr : context.endpoints.front().credentials;
-    if (credentials && credentials->was_told_a_part && code < exit_error &&
+    if (credentials && credentials->saw_partial_response && code < exit_error &&
         !app.got_subcommand("lock") && !app.got_subcommand("diff") &&
         !app.got_subcommand("watch")) {
         context.say("the output omits entries that you do not have permission to read");

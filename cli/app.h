@@ -29,7 +29,7 @@ struct Surroundings {
     // Without that. Only for a change, since a directory service may be slow.
     std::string (*find_author)() = nullptr;
     bool is_dumb = false;  // The terminal cannot move its cursor.
-    Places places{};
+    SearchPaths places{};
     std::size_t columns = 0;    // Of the terminal that `out` is; 0: none, or not known.
     std::string exit_codes{};   // GAVEL_EXIT_CODES
     std::string traceparent{};  // TRACEPARENT

@@ -38,7 +38,7 @@ struct Context {
     // What the endpoints were found by.
     Target flags{};
     Target variables{};
-    Places places{};
+    SearchPaths places{};
     std::size_t columns = 0;  // Of the terminal that data goes to; 0: there is no limit.
     // What the last complaint makes of exit_error, for those who ask for distinct codes.
     mutable int distinct_code = exit_error;

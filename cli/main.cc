@@ -19,13 +19,13 @@ int main(int count, char** arguments) {
         const char* value = ::getenv(name);
         return std::string(value == nullptr ? "" : value);
     };
-    gavel::cli::Outlet for_data(STDOUT_FILENO);
-    gavel::cli::Outlet for_messages(STDERR_FILENO);
+    gavel::cli::OutputBuffer for_data(STDOUT_FILENO);
+    gavel::cli::OutputBuffer for_messages(STDERR_FILENO);
     std::ostream out(&for_data);
     std::ostream err(&for_messages);
     err.setf(std::ios::unitbuf);
     err.tie(&out);
-    const auto places = gavel::cli::places_of(of("HOME"), of("XDG_CONFIG_HOME"));
+    const auto places = gavel::cli::search_paths_of(of("HOME"), of("XDG_CONFIG_HOME"));
     winsize window{};
     const Surroundings surroundings{
         .out = out,

@@ -14,24 +14,24 @@ std::string access_target(const std::string& table, const std::string& name, boo
     return "/v1/access/" + table + '/' + percent_encode(name) + (now ? "?now=true" : "");
 }
 
-int tell_change(const Context& context, const nlohmann::json& answer, const std::string& done) {
+int print_change(const Context& context, const nlohmann::json& response, const std::string& done) {
     if (context.format == Format::json || context.format == Format::jsonl) {
-        print_json(context, answer);
+        print_json(context, response);
     } else if (context.format == Format::value) {
-        context.out << text_of(answer, "revision") << '\n';
+        context.out << text_of(response, "revision") << '\n';
     } else {
-        const std::string ended = text_of(answer, "sessions_ended");
-        const bool has_ended = !ended.empty() && ended != "0";
-        context.out << printable(done) << ": revision " << text_of(answer, "revision")
-                    << (has_ended ? ", sessions closed: " + ended : "") << '\n';
+        const std::string closed = text_of(response, "sessions_ended");
+        const bool has_closed = !closed.empty() && closed != "0";
+        context.out << printable(done) << ": revision " << text_of(response, "revision")
+                    << (has_closed ? ", sessions closed: " + closed : "") << '\n';
     }
     return exit_success;
 }
 
 int send_change(const Context& context, const Call& call, const std::string& done) {
     Client client(context.endpoints);
-    const auto answer = call_json(client, call);
-    return answer ? tell_change(context, *answer, done) : context.fail(answer.error());
+    const auto response = call_json(client, call);
+    return response ? print_change(context, *response, done) : context.fail(response.error());
 }
 
 int list_table(const Context& context, const std::string& target, const std::string& member,

@@ -28,7 +28,7 @@ struct IdentityOptions {
     }
 };
 
-void take_limit(const std::string& text, nlohmann::json& limits) {
+void parse_identity_limit(const std::string& text, nlohmann::json& limits) {
     const auto equals = text.find('=');
     const std::string value = equals == std::string::npos ? "" : text.substr(equals + 1);
     std::uint64_t number = 0;
@@ -72,25 +72,25 @@ int set_identity(const Context& context, const IdentityOptions& options) {
     if (const auto failure = check_utf8(patch)) return context.fail(*failure);
     Client client(context.endpoints);
     for (int tries_left = 5;; --tries_left) {
-        const auto present =
+        const auto existing =
             call_json(client, {.target = access_target("identities", options.name)});
-        if (!present && present.error().code != "identity-not-found")
-            return context.fail(present.error());
-        nlohmann::json identity = present ? *present : nlohmann::json::object();
+        if (!existing && existing.error().code != "identity-not-found")
+            return context.fail(existing.error());
+        nlohmann::json identity = existing ? *existing : nlohmann::json::object();
         identity.merge_patch(patch);
         Call call{.method = "PUT",
                   .target = access_target("identities", options.name, options.now),
                   .body = identity.dump(),
                   .needs_key = true};
-        call.headers.emplace_back(present ? "If-Match" : "If-None-Match",
-                                  present ? '"' + text_of(*present, "revision") + '"' : "*");
-        const auto answer = call_json(client, call);
-        if (answer)
-            return tell_change(
-                context, *answer,
-                (present ? "updated identity " : "created identity ") + options.name);
-        if (answer.error().code != "precondition-failed" || tries_left == 0)
-            return context.fail(answer.error());
+        call.headers.emplace_back(existing ? "If-Match" : "If-None-Match",
+                                  existing ? '"' + text_of(*existing, "revision") + '"' : "*");
+        const auto response = call_json(client, call);
+        if (response)
+            return print_change(
+                context, *response,
+                (existing ? "updated identity " : "created identity ") + options.name);
+        if (response.error().code != "precondition-failed" || tries_left == 0)
+            return context.fail(response.error());
     }
 }
 
@@ -121,7 +121,7 @@ void add_identity_set(CLI::App& group, Action& action) {
                    "Remove all certificate names")
         ->excludes(certificates);
     const auto take = [options](const std::vector<std::string>& texts) {
-        for (const auto& text : texts) take_limit(text, options->limits);
+        for (const auto& text : texts) parse_identity_limit(text, options->limits);
     };
     command
         ->add_option_function<std::vector<std::string>>(

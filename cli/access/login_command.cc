@@ -23,32 +23,32 @@
 namespace gavel::cli {
 namespace {
 
-termios terminal_before{};
+termios saved_terminal{};
 
-extern "C" void show_typing_and_end(int signal) {
-    ::tcsetattr(STDIN_FILENO, TCSANOW, &terminal_before);
+extern "C" void restore_echo_and_exit(int signal) {
+    ::tcsetattr(STDIN_FILENO, TCSANOW, &saved_terminal);
     std::signal(signal, SIG_DFL);
     std::raise(signal);
 }
 
 Result<std::string, ConfigError> read_typed_token(const Context& context) {
-    const bool is_typed = ::tcgetattr(STDIN_FILENO, &terminal_before) == 0;
+    const bool is_typed = ::tcgetattr(STDIN_FILENO, &saved_terminal) == 0;
     if (is_typed) {
         for (const int signal : {SIGINT, SIGTERM, SIGQUIT})
-            std::signal(signal, show_typing_and_end);
-        termios hidden = terminal_before;
+            std::signal(signal, restore_echo_and_exit);
+        termios hidden = saved_terminal;
         hidden.c_lflag = (hidden.c_lflag & ~tcflag_t{ECHO}) | ECHONL;
         ::tcsetattr(STDIN_FILENO, TCSANOW, &hidden);
         context.err << "Access token: " << std::flush;
     }
     auto token = tls::read_token(STDIN_FILENO, "standard input", is_typed);
-    if (is_typed) ::tcsetattr(STDIN_FILENO, TCSANOW, &terminal_before);
+    if (is_typed) ::tcsetattr(STDIN_FILENO, TCSANOW, &saved_terminal);
     return token;
 }
 
 std::optional<Complaint> write_private(const std::filesystem::path& path, const std::string& text) {
-    std::error_code unknown;  // Creating the file reports any error.
-    std::filesystem::create_directories(path.parent_path().parent_path(), unknown);
+    std::error_code ignored;  // Creating the file reports any error.
+    std::filesystem::create_directories(path.parent_path().parent_path(), ignored);
     ::mkdir(path.parent_path().c_str(), 0700);
     auto file = AtomicFile::make(path);
     if (!file) return file.error();
@@ -98,14 +98,14 @@ int log_in(const Context& context, const std::string& name) {
     if (!endpoints) return context.fail(endpoints.error().text);
     endpoints->front().credentials->token().pin(*token);
     Client client(*endpoints);
-    const auto told = call_json(client, {.target = "/v1/access"});
-    if (!told) return context.fail(told.error());
-    if (!told->value("enabled", false))
+    const auto status = call_json(client, {.target = "/v1/access"});
+    if (!status) return context.fail(status.error());
+    if (!status->value("enabled", false))
         return context.fail(
             "access control is not enabled on this cluster, so no access token is needed");
-    if (!text_of(*told, "proof").starts_with("token "))
+    if (!text_of(*status, "proof").starts_with("token "))
         return context.fail("the cluster does not recognise this access token");
-    if (text_of(*told, "identity") == "an invitation")
+    if (text_of(*status, "identity") == "an invitation")
         return context.fail(
             "this is a join token, not an access token; pass it to gaveld --join-token-file");
 
@@ -119,13 +119,13 @@ int log_in(const Context& context, const std::string& name) {
     if (complaint) return context.fail(complaint->text);
     if (context.format == Format::json || context.format == Format::jsonl) {
         print_json(context, {{"cluster", login->name},
-                             {"identity", text_of(*told, "identity")},
+                             {"identity", text_of(*status, "identity")},
                              {"token_file", path}});
     } else if (context.format == Format::value) {
-        context.out << printable(text_of(*told, "identity")) << '\n';
+        context.out << printable(text_of(*status, "identity")) << '\n';
     } else {
         context.out << printable("gavel --cluster " + login->name + " now authenticates as " +
-                                 text_of(*told, "identity"))
+                                 text_of(*status, "identity"))
                     << '\n';
     }
     return exit_success;

@@ -30,27 +30,27 @@ struct TokenOptions {
 
 // Only the first response contains the secret. If it was lost, its token is useless and is
 // replaced.
-Result<nlohmann::json, Failure> ask_for_token(const Context& context, Client& client,
+Result<nlohmann::json, Failure> request_token(const Context& context, Client& client,
                                               const Call& call) {
-    auto made = call_json(client, call);
-    if (!made || made->contains("token")) return made;
+    auto created = call_json(client, call);
+    if (!created || created->contains("token")) return created;
     // The new token is created first, because the lost one may be the last operator's only
     // credential.
-    const std::string lost = text_of(*made, "id");
-    made = call_json(client, call);
+    const std::string lost = text_of(*created, "id");
+    created = call_json(client, call);
     if (!client.call({.method = "DELETE", .target = access_target("tokens", lost)})) {
         context.say(
             "the response with the secret of a new token was lost; revoke the token with: gavel "
             "token rm " +
             lost);
     }
-    if (!made || made->contains("token")) return made;
+    if (!created || created->contains("token")) return created;
     return Failure{
         .code = "bad-answer",
-        .detail = "the response with the secret of token " + text_of(*made, "id") + " was lost"};
+        .detail = "the response with the secret of token " + text_of(*created, "id") + " was lost"};
 }
 
-int make_and_show_token(const Context& context, const std::string& target,
+int create_and_print_token(const Context& context, const std::string& target,
                         const nlohmann::json& body, const std::string& path) {
     if (const auto failure = check_utf8(body)) return context.fail(*failure);
     // The file is opened first, so that no token is created that cannot be saved.
@@ -61,23 +61,23 @@ int make_and_show_token(const Context& context, const std::string& target,
         file.emplace(*std::move(opened));
     }
     Client client(context.endpoints);
-    auto made =
-        ask_for_token(context, client,
+    auto created =
+        request_token(context, client,
                       {.method = "POST", .target = target, .body = body.dump(), .needs_key = true});
-    if (!made) return context.fail(made.error());
-    const std::string id = text_of(*made, "id");
+    if (!created) return context.fail(created.error());
+    const std::string id = text_of(*created, "id");
     if (file) {
-        auto complaint = file->write(text_of(*made, "token") + '\n');
+        auto complaint = file->write(text_of(*created, "token") + '\n');
         if (!complaint) complaint = file->finish();
         if (complaint)
             return context.fail(complaint->text + "; token " + id +
                                 " was created, but its secret could not be saved");
-        made->erase("token");
+        created->erase("token");
     }
     if (context.format == Format::json || context.format == Format::jsonl) {
-        print_json(context, *made);
+        print_json(context, *created);
     } else if (!file) {
-        context.out << printable(text_of(*made, "token")) << '\n';
+        context.out << printable(text_of(*created, "token")) << '\n';
     } else {
         context.out << printable(context.format == Format::value
                                      ? id
@@ -90,11 +90,11 @@ int make_and_show_token(const Context& context, const std::string& target,
 int create_token(const Context& context, const TokenOptions& options) {
     nlohmann::json body{{"identity", options.name}, {"note", options.note}};
     if (options.ttl) body["ttl"] = format_duration(*options.ttl);
-    return make_and_show_token(context, "/v1/access/tokens", body, options.file);
+    return create_and_print_token(context, "/v1/access/tokens", body, options.file);
 }
 
 int list_tokens(const Context& context, const std::string& identity) {
-    const Column whose{"IDENTITY", [](const nlohmann::json& token) {
+    const Column identity_column{"IDENTITY", [](const nlohmann::json& token) {
                            return token.contains("invites")
                                       ? "(join token for " + text_of(token, "invites") + ')'
                                       : text_of(token, "identity");
@@ -108,7 +108,7 @@ int list_tokens(const Context& context, const std::string& identity) {
         context,
         "/v1/access/tokens?" + (identity.empty() ? "" : "identity=" + percent_encode(identity)),
         "tokens",
-        {column("ID", "id"), whose, column("CREATED", "created_at"),
+        {column("ID", "id"), identity_column, column("CREATED", "created_at"),
          or_never("EXPIRES IN", "expires_in"), or_never("LAST USED", "used_at"),
          column("NOTE", "note")},
         "id");
@@ -172,7 +172,7 @@ void add_invite_command(CLI::App& members, Action& action) {
     add_token_file(*command, *options);
     command->callback([&action, options] {
         action = [options](Context& context) {
-            return make_and_show_token(context, "/v1/access/invitations", {{"name", options->name}},
+            return create_and_print_token(context, "/v1/access/invitations", {{"name", options->name}},
                                        options->file);
         };
     });

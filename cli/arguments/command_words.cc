@@ -39,13 +39,13 @@ std::vector<const CLI::App*> commands_of(const CLI::App& group) {
 // Returns null if there is no such command.
 const CLI::App* find_command(const CLI::App& group, std::string_view word) {
     const auto commands = commands_of(group);
-    const auto called = [&](std::string_view name) -> const CLI::App* {
+    const auto named = [&](std::string_view name) -> const CLI::App* {
         const auto found = std::ranges::find(commands, name, &CLI::App::get_name);
         return found == commands.end() ? nullptr : *found;
     };
-    if (const CLI::App* command = called(word)) return command;
+    if (const CLI::App* command = named(word)) return command;
     for (const auto& [alias, name] : aliases) {
-        if (alias == word) return called(name);
+        if (alias == word) return named(name);
     }
     return nullptr;
 }
@@ -75,11 +75,11 @@ Complaint no_such_command(const CLI::App& group, const std::string& path, const 
     for (const auto& [alias, name] : aliases) {
         if (has_word(names, name)) names.emplace_back(alias);
     }
-    const std::string near = nearest(word, names);
+    const std::string suggestion = nearest(word, names);
     return {"unknown command '" + path + word + "'" +
-            (near.empty()
+            (suggestion.empty()
                  ? "; see gavel " + path + "--help"
-                 : "; did you mean '" + path + find_command(group, near)->get_name() + "'?")};
+                 : "; did you mean '" + path + find_command(group, suggestion)->get_name() + "'?")};
 }
 
 // The word at `at` is not a command of gavel, but it may be one of another tool.
@@ -97,7 +97,7 @@ Result<CommandWords, Complaint> read_foreign_command(const CLI::App& app, const 
     return Complaint{"unknown command '" + word + "'; " + hint};
 }
 
-CommandWords cut_at(Words words, std::size_t end_of_own, std::size_t begin_of_command) {
+CommandWords split_words_at(Words words, std::size_t end_of_own, std::size_t begin_of_command) {
     CommandWords cut;
     cut.command.assign(words.begin() + static_cast<std::ptrdiff_t>(begin_of_command), words.end());
     words.resize(end_of_own);
@@ -106,16 +106,16 @@ CommandWords cut_at(Words words, std::size_t end_of_own, std::size_t begin_of_co
 }
 
 // `from` is the index of the first word after the command's name.
-Result<CommandWords, Complaint> cut_off_child(const CLI::App& command, Words words,
+Result<CommandWords, Complaint> split_child_command(const CLI::App& command, Words words,
                                               std::size_t from) {
     const std::string& name = command.get_name();
-    const bool is_of_top = command.get_parent()->get_parent() == nullptr;
-    if (!is_of_top || (name != "lock" && name != "restart" && name != "watch"))
+    const bool is_top_level = command.get_parent()->get_parent() == nullptr;
+    if (!is_top_level || (name != "lock" && name != "restart" && name != "watch"))
         return CommandWords{.own = std::move(words)};
-    const auto mark = std::ranges::find(words, name == "watch" ? "--exec" : "--");
-    if (mark != words.end()) {
-        const auto at = static_cast<std::size_t>(mark - words.begin());
-        CommandWords cut = cut_at(std::move(words), at, at + 1);
+    const auto separator = std::ranges::find(words, name == "watch" ? "--exec" : "--");
+    if (separator != words.end()) {
+        const auto at = static_cast<std::size_t>(separator - words.begin());
+        CommandWords cut = split_words_at(std::move(words), at, at + 1);
         cut.empty_command = cut.command.empty();
         return cut;
     }
@@ -127,7 +127,7 @@ Result<CommandWords, Complaint> cut_off_child(const CLI::App& command, Words wor
                          "'? To use a lock with this name, put '--' before the command"};
     }
     const std::size_t child = find_word(command, words, lock + 1);
-    return cut_at(std::move(words), child, child);
+    return split_words_at(std::move(words), child, child);
 }
 
 }  // namespace
@@ -171,7 +171,7 @@ Result<CommandWords, Complaint> read_command_words(const CLI::App& app, Words wo
         names.emplace_back("--help");
         return CommandWords{.own = std::move(names)};
     }
-    return cut_off_child(*command, std::move(words), at);
+    return split_child_command(*command, std::move(words), at);
 }
 
 }  // namespace gavel::cli

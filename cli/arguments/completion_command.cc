@@ -118,7 +118,7 @@ Candidates names_of(const Completion& wanted, const std::vector<Endpoint>& endpo
 }
 
 Candidates candidates_of(const Completion& wanted, const Surroundings& surroundings) {
-    const Places& places = surroundings.places;
+    const SearchPaths& places = surroundings.places;
     if (wanted.kind == Kind::words || wanted.kind == Kind::nothing) return wanted.candidates;
     if (wanted.kind != Kind::clusters) {
         const auto found = find_destination(wanted.target, surroundings.target(), places);

@@ -329,7 +329,7 @@ Result<HttpResponse, Failure> Client::judge(Result<HttpResponse, HttpFailure> an
         if (answer->status < 300) {
             const auto& credentials = present().credentials;
             if (credentials && !answer->header("gavel-partial").empty())
-                credentials->was_told_a_part = true;
+                credentials->saw_partial_response = true;
             return *std::move(answer);
         }
         if (failure.request_id.empty()) failure.request_id = request_id;

@@ -10,7 +10,7 @@ namespace gavel::cli {
 namespace {
 
 // `gavel cert` writes NAME.key next to NAME.crt.
-std::string key_beside(const std::string& certificate) {
+std::string default_key_file(const std::string& certificate) {
     if (!certificate.ends_with(".crt")) return {};
     const auto key = std::filesystem::path(certificate).replace_extension(".key");
     std::error_code unknown;
@@ -29,29 +29,29 @@ TlsFiles choose_tls_files(const TlsFiles& flags, const TlsFiles& environment) {
     return files;
 }
 
-struct Credentials::Kept {
+struct Credentials::KeyringCache {
     std::mutex mutex;
     std::shared_ptr<tls::Keyring> keyring;
 };
 
 Credentials::Credentials(TlsFiles files)
-    : files_(std::move(files)), kept_(std::make_unique<Kept>()) {}
+    : files_(std::move(files)), cache_(std::make_unique<KeyringCache>()) {}
 Credentials::~Credentials() = default;
 
 Result<std::shared_ptr<const tls::Keyring>, ConfigError> Credentials::keyring() {
-    const std::lock_guard lock(kept_->mutex);
-    if (kept_->keyring) {
-        kept_->keyring->renew(tls::Keyring::When::at_once);
-        return kept_->keyring;
+    const std::lock_guard lock(cache_->mutex);
+    if (cache_->keyring) {
+        cache_->keyring->renew(tls::Keyring::When::at_once);
+        return cache_->keyring;
     }
-    const std::string key = files_.key.empty() ? key_beside(files_.certificate) : files_.key;
+    const std::string key = files_.key.empty() ? default_key_file(files_.certificate) : files_.key;
     const auto opened = tls::Keyring::open({.setup = {.certificate = {"--cert", files_.certificate},
                                                       .key = {"--cert-key", key},
                                                       .authorities = {"--ca", files_.authorities},
                                                       .rules = {.party = tls::Party::server}}});
     if (!opened) return opened.error();
-    kept_->keyring = *opened;
-    return kept_->keyring;
+    cache_->keyring = *opened;
+    return cache_->keyring;
 }
 
 net::HttpServer http_server_of(const Endpoint& endpoint) {

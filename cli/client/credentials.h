@@ -41,12 +41,12 @@ public:
     TokenFile& token() { return token_; }
 
     // This is set once a response has omitted data that the caller may not read.
-    std::atomic<bool> was_told_a_part{};
+    std::atomic<bool> saw_partial_response{};
 
 private:
-    struct Kept;
+    struct KeyringCache;
     TlsFiles files_;
-    std::unique_ptr<Kept> kept_;
+    std::unique_ptr<KeyringCache> cache_;
     TokenFile token_{files_.token};
 };
 

@@ -38,11 +38,11 @@ bool is_json_number(std::string_view text) {
 }
 
 // The JSON library rejects a number that overflows a double.
-bool is_beyond_double(const char* number, std::size_t length) {
+bool overflows_double(const char* number, std::size_t length) {
     const std::string_view text(number, length);
-    const bool may_be = length > std::numeric_limits<double>::max_exponent10 ||
+    const bool may_overflow = length > std::numeric_limits<double>::max_exponent10 ||
                         text.find_first_of("eE") != std::string_view::npos;
-    return may_be && is_json_number(text) && std::isinf(std::strtod(number, nullptr));
+    return may_overflow && is_json_number(text) && std::isinf(std::strtod(number, nullptr));
 }
 
 // Returns the numbers in `text`, in order. In `readable`, which is a copy of `text`, it replaces
@@ -59,7 +59,7 @@ std::vector<std::string_view> take_numbers(std::string_view text, std::string& r
         } else {
             end = std::min(text.find_first_not_of("+-.0123456789eE", end), text.size());
             numbers.push_back(text.substr(at, end - at));
-            if (is_beyond_double(readable.c_str() + at, end - at)) {
+            if (overflows_double(readable.c_str() + at, end - at)) {
                 readable.replace(at, end - at, end - at, ' ');
                 readable[at] = '0';
             }
@@ -70,9 +70,9 @@ std::vector<std::string_view> take_numbers(std::string_view text, std::string& r
 }
 
 // Builds a document from the JSON library's SAX events.
-class Builder {
+class DocumentBuilder {
 public:
-    explicit Builder(const std::vector<std::string_view>& numbers) : numbers_(numbers) {}
+    explicit DocumentBuilder(const std::vector<std::string_view>& numbers) : numbers_(numbers) {}
 
     bool null() { return add(nullptr); }
     bool boolean(bool value) { return add(value); }
@@ -130,9 +130,9 @@ private:
     std::size_t error_ = 0;
 };
 
-bool has_kept_number(const json& document) {
+bool has_preserved_number(const json& document) {
     if (!document.is_structured()) return document.is_binary();
-    return std::any_of(document.begin(), document.end(), has_kept_number);
+    return std::any_of(document.begin(), document.end(), has_preserved_number);
 }
 
 // Invalid UTF-8 is replaced, so that such a name cannot terminate the program.
@@ -192,32 +192,32 @@ std::string text_of_member(std::string_view object, const std::string& member) {
 
 }  // namespace
 
-json parse_json_keeping(std::string_view text, const std::string& member) {
+json parse_json_preserving(std::string_view text, const std::string& member) {
     json document = parse_json(text);
     if (!document.is_object() || !document.contains(member) || !document[member].is_structured())
         return document;
-    const std::string kept = text_of_member(text, member);
-    if (!kept.empty()) document[member] = json::binary({kept.begin(), kept.end()});
+    const std::string preserved = text_of_member(text, member);
+    if (!preserved.empty()) document[member] = json::binary({preserved.begin(), preserved.end()});
     return document;
 }
 
 json parse_json(std::string_view text) {
     std::string readable(text);
     const auto numbers = take_numbers(text, readable);
-    Builder builder(numbers);
+    DocumentBuilder builder(numbers);
     return json::sax_parse(readable, &builder) ? builder.take() : json(json::value_t::discarded);
 }
 
 std::optional<std::size_t> find_json_error(std::string_view text) {
     std::string readable(text);
     const auto numbers = take_numbers(text, readable);
-    Builder builder(numbers);
+    DocumentBuilder builder(numbers);
     if (json::sax_parse(readable, &builder)) return std::nullopt;
     return std::min(builder.error(), text.size());
 }
 
 std::string write_json(const json& document, int indent) {
-    if (!has_kept_number(document)) return dump(document, indent);
+    if (!has_preserved_number(document)) return dump(document, indent);
     std::string text;
     write(document, static_cast<std::size_t>(std::max(indent, 0)), 0, text);
     return text;

@@ -41,7 +41,7 @@ public:
         : file_(std::move(file)), home_(std::move(home)) {}
 
     Result<NamedClusters, Complaint> read(const toml::table& all) const {
-        if (auto wrong = find_unknown(all, {"default", "clusters"})) return *std::move(wrong);
+        if (auto invalid = find_unknown(all, {"default", "clusters"})) return *std::move(invalid);
         NamedClusters found;
         if (const toml::node* clusters = all.get("clusters")) {
             if (!clusters->is_table()) return at(*clusters, "expected a [clusters.NAME] table");
@@ -51,10 +51,10 @@ public:
                 }
                 auto cluster = read_cluster(node);
                 if (!cluster) return cluster.error();
-                std::error_code unknown;
-                const std::string kept = token_file_of(file_, std::string(name.str()));
-                if (cluster->tls.token.empty() && fs::exists(kept, unknown))
-                    cluster->tls.token = kept;
+                std::error_code ignored;
+                const std::string saved_token = token_file_of(file_, std::string(name.str()));
+                if (cluster->tls.token.empty() && fs::exists(saved_token, ignored))
+                    cluster->tls.token = saved_token;
                 found.by_name.emplace(name.str(), *std::move(cluster));
             }
         }
@@ -80,9 +80,9 @@ private:
             // TOML assigns a line at the end of the file to the last table.
             if (name == "default")
                 return at(node, "default must come before the first [clusters.NAME] table");
-            const std::string near = nearest(lower(name), known);
+            const std::string suggestion = nearest(lower(name), known);
             return at(node, "'" + name + "' is not a valid setting here" +
-                                (near.empty() ? "" : "; did you mean '" + near + "'?"));
+                                (suggestion.empty() ? "" : "; did you mean '" + suggestion + "'?"));
         }
         return std::nullopt;
     }
@@ -90,9 +90,9 @@ private:
     Result<NamedCluster, Complaint> read_cluster(const toml::node& node) const {
         const toml::table* table = node.as_table();
         if (table == nullptr) return at(node, "expected a [clusters.NAME] table");
-        if (auto wrong =
+        if (auto invalid =
                 find_unknown(*table, {"endpoints", "ca", "cert", "cert-key", "token-file"})) {
-            return *std::move(wrong);
+            return *std::move(invalid);
         }
         NamedCluster cluster;
         for (const auto& [key, path] : {std::pair("ca", &cluster.tls.authorities),
@@ -164,8 +164,8 @@ std::string token_file_of(const std::string& file, const std::string& cluster) {
 std::optional<Complaint> add_named_cluster(const std::string& file, const std::string& home,
                                            const std::string& name, const NamedCluster& cluster) {
     Complaint complaint;
-    std::error_code unknown;
-    const auto bytes = fs::exists(file, unknown) ? read_input(file, complaint) : std::string();
+    std::error_code ignored;
+    const auto bytes = fs::exists(file, ignored) ? read_input(file, complaint) : std::string();
     if (!bytes) return complaint;
     toml::table table;
     toml::array endpoints;
@@ -174,7 +174,7 @@ std::optional<Complaint> add_named_cluster(const std::string& file, const std::s
     for (const auto& [key, path] : {std::pair("ca", cluster.tls.authorities),
                                     {"cert", cluster.tls.certificate},
                                     {"cert-key", cluster.tls.key}}) {
-        if (!path.empty()) table.insert(key, fs::absolute(path, unknown).string());
+        if (!path.empty()) table.insert(key, fs::absolute(path, ignored).string());
     }
     std::ostringstream text;
     text << tls::as_utf8(*bytes).value_or("") << (bytes->empty() ? "" : "\n") << "[clusters."
@@ -201,18 +201,18 @@ Result<NamedClusters, Complaint> read_named_clusters(const std::string& file,
     // An inaccessible home directory counts as missing, because sudo and su leave such a HOME
     // behind. If only gavel's own directory is inaccessible, that is an error, because it may hide
     // a default cluster.
-    std::error_code unknown;
-    std::error_code absence;
+    std::error_code ignored;
+    std::error_code missing_reason;
     const fs::path folder = fs::path(file).parent_path();
-    const bool has_folder = fs::exists(fs::symlink_status(folder, unknown));
-    if (!fs::exists(fs::symlink_status(file, absence))) {
+    const bool has_folder = fs::exists(fs::symlink_status(folder, ignored));
+    if (!fs::exists(fs::symlink_status(file, missing_reason))) {
         const bool is_missing =
-            absence == std::errc::no_such_file_or_directory && fs::is_directory(folder, unknown);
-        if (!has_folder || is_missing) return NamedClusters{.absence = absence.message()};
-        return Complaint{"cannot read " + file + ": " + absence.message()};
+            missing_reason == std::errc::no_such_file_or_directory && fs::is_directory(folder, ignored);
+        if (!has_folder || is_missing) return NamedClusters{.missing_reason = missing_reason.message()};
+        return Complaint{"cannot read " + file + ": " + missing_reason.message()};
     }
-    if (!fs::is_regular_file(file, unknown)) return Complaint{file + " is not a regular file"};
-    if (fs::file_size(file, unknown) > file_bytes_max) {
+    if (!fs::is_regular_file(file, ignored)) return Complaint{file + " is not a regular file"};
+    if (fs::file_size(file, ignored) > file_bytes_max) {
         return Complaint{file + " is larger than " + size_text(file_bytes_max)};
     }
     Complaint complaint;

@@ -21,7 +21,7 @@ struct NamedCluster {
 struct NamedClusters {
     std::map<std::string, NamedCluster> by_name{};
     std::string default_name{};  // This is a key of `by_name`, or empty.
-    std::string absence{};  // This says why the file is missing, and is empty if it exists.
+    std::string missing_reason{};  // This says why the file is missing, and is empty if it exists.
 };
 
 bool is_cluster_name(std::string_view name);

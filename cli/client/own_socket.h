@@ -9,6 +9,6 @@ namespace gavel::cli {
 // because a member that is down is no reason to use another cluster. Returns nothing if another
 // user could have created the socket, because that user would receive the caller's values and grant
 // its locks.
-std::optional<std::string> find_own_socket(const std::string& runtime_folder);
+std::optional<std::string> find_default_socket(const std::string& runtime_folder);
 
 }  // namespace gavel::cli

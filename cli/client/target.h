@@ -18,14 +18,14 @@ struct Target {
 };
 
 // Holds the default locations that gavel searches. An empty path is skipped.
-struct Places {
+struct SearchPaths {
     std::string clusters_file{};
     std::string home{};
     std::string runtime_folder{};
 };
 
 // Derives the locations from HOME and XDG_CONFIG_HOME.
-Places places_of(const std::string& home, const std::string& config_home);
+SearchPaths search_paths_of(const std::string& home, const std::string& config_home);
 
 struct Destination {
     std::vector<Endpoint> endpoints{};
@@ -33,6 +33,6 @@ struct Destination {
 };
 
 Result<Destination, Complaint> find_destination(const Target& flags, const Target& variables,
-                                                const Places& places);
+                                                const SearchPaths& places);
 
 }  // namespace gavel::cli

@@ -180,20 +180,20 @@ std::chrono::sys_seconds this_second() {
 }
 
 int shelve_backup(const Context& context, BackupOptions options) {
-    const BackupShelf shelf(options.file);
+    const BackupDirectory shelf(options.file);
     if (const auto times = shelf.times(); !times) return context.fail(times.error().text);
     const auto now = this_second();
     options.file = shelf.file_for(now);
     const int code = BackupRun(context, options).run();
     if (code != exit_success) return code;
-    const auto complaint = shelf.thin_out(options.keep.value_or(1), now);
+    const auto complaint = shelf.prune(options.keep.value_or(1), now);
     return complaint ? context.fail(complaint->text) : exit_success;
 }
 
 int shelve_backups_for_ever(const Context& context, const BackupOptions& options,
                             milliseconds every) {
     constexpr milliseconds after_a_failure = std::chrono::minutes(1);
-    const auto times = BackupShelf(options.file).times();
+    const auto times = BackupDirectory(options.file).times();
     if (!times) return context.fail(times.error().text);
     // A container that is started again and again must not replace all backups within a minute.
     const auto now = this_second();

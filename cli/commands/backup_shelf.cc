@@ -30,11 +30,11 @@ std::optional<sys_seconds> time_in(const std::string& name) {
 
 }  // namespace
 
-std::filesystem::path BackupShelf::file_for(sys_seconds time) const {
+std::filesystem::path BackupDirectory::file_for(sys_seconds time) const {
     return folder_ / backup_name(time);
 }
 
-Result<std::vector<sys_seconds>, Complaint> BackupShelf::times() const {
+Result<std::vector<sys_seconds>, Complaint> BackupDirectory::times() const {
     std::vector<sys_seconds> found;
     std::error_code error;
     for (std::filesystem::directory_iterator at(folder_, error); !error && at != end(at);
@@ -50,7 +50,7 @@ Result<std::vector<sys_seconds>, Complaint> BackupShelf::times() const {
     return found;
 }
 
-std::optional<Complaint> BackupShelf::thin_out(std::uint64_t keep, sys_seconds fresh) const {
+std::optional<Complaint> BackupDirectory::prune(std::uint64_t keep, sys_seconds fresh) const {
     const auto all = times();
     if (!all) return all.error();
     std::uint64_t kept = 1;

@@ -29,7 +29,7 @@ constexpr std::chrono::hours cert_backdating{1};
 struct CertOptions {
     std::string folder = "certs";
     std::optional<std::uint64_t> days{};
-    std::uint64_t usual_days{};
+    std::uint64_t default_days{};
     std::string name{};
     std::vector<std::string> hosts{};
     bool renew{};
@@ -41,7 +41,7 @@ std::string check_cert_days(const std::string& typed) {
 }
 
 tls::Validity validity_from(tls::Date now, const CertOptions& options) {
-    const std::chrono::days days(options.days.value_or(options.usual_days));
+    const std::chrono::days days(options.days.value_or(options.default_days));
     return {now - cert_backdating, now + days};
 }
 
@@ -78,9 +78,9 @@ std::string cert_name_cell(const nlohmann::json& certificate) {
     return shorten(name.empty() ? text_of(certificate, "subject") : name, cert_cell_columns_max);
 }
 
-int print_made(const Context& context, const std::vector<MadeCert>& made, tls::Date now) {
+int print_issued(const Context& context, const std::vector<IssuedCert>& issued, tls::Date now) {
     auto items = nlohmann::json::array();
-    for (const MadeCert& each : made) {
+    for (const IssuedCert& each : issued) {
         items.push_back(describe_certificate(each.certificate, now));
         items.back().update({{"file", each.file}, {"key_file", each.key_file}});
     }
@@ -93,8 +93,8 @@ int print_made(const Context& context, const std::vector<MadeCert>& made, tls::D
 
 int run_cert_ca(const Context& context, const CertOptions& options) {
     const tls::Date now = tls::date_now();
-    const auto made = make_authorities(options.folder, validity_from(now, options));
-    return made ? print_made(context, *made, now) : context.fail(made.error().text);
+    const auto issued = make_authorities(options.folder, validity_from(now, options));
+    return issued ? print_issued(context, *issued, now) : context.fail(issued.error().text);
 }
 
 Result<tls::Subject, Complaint> read_subject(CertRole role, const CertOptions& options) {
@@ -125,14 +125,14 @@ int run_cert_signing(const Context& context, CertRole role, const CertOptions& o
     }
     const tls::Date now = tls::date_now();
     const tls::Validity wanted = validity_from(now, options);
-    const auto made =
+    const auto issued =
         make_certificate(options.folder, {role, *subject, wanted, options.renew}, now);
-    if (!made) return context.fail(made.error().text);
-    if (const tls::Date ends = made->certificate.validity().ends; ends < wanted.ends) {
+    if (!issued) return context.fail(issued.error().text);
+    if (const tls::Date ends = issued->certificate.validity().ends; ends < wanted.ends) {
         context.say("the certificate expires earlier than requested, together with its CA, at " +
                     write_rfc3339(ends));
     }
-    return print_made(context, {*made}, now);
+    return print_issued(context, {*issued}, now);
 }
 
 int run_cert_show(const Context& context, const std::string& file) {
@@ -161,7 +161,7 @@ int run_cert_show(const Context& context, const std::string& file) {
 
 std::shared_ptr<CertOptions> add_cert_options(CLI::App& command, std::uint64_t days) {
     auto options = std::make_shared<CertOptions>();
-    options->usual_days = days;
+    options->default_days = days;
     add_name(command, "--dir", options->folder,
              "Directory for the CAs and certificates (default: certs)")
         ->type_name("DIR");

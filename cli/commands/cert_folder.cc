@@ -19,8 +19,8 @@
 namespace gavel::cli {
 namespace {
 
-struct PairOfFiles {
-    explicit PairOfFiles(const std::filesystem::path& stem)
+struct CertFiles {
+    explicit CertFiles(const std::filesystem::path& stem)
         : certificate(stem.string() + ".crt"), key(stem.string() + ".key") {}
 
     std::string certificate;
@@ -33,30 +33,30 @@ struct FileToWrite {
 };
 
 // Waits until no other command uses the directory. A file system without locks is used unlocked.
-class FolderTurn {
+class DirectoryLock {
 public:
-    explicit FolderTurn(const std::filesystem::path& folder)
+    explicit DirectoryLock(const std::filesystem::path& folder)
         : descriptor_(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)) {
         if (descriptor_ >= 0) ::flock(descriptor_, LOCK_EX);
     }
-    ~FolderTurn() {
+    ~DirectoryLock() {
         if (descriptor_ >= 0) ::close(descriptor_);
     }
-    FolderTurn(const FolderTurn&) = delete;
-    FolderTurn& operator=(const FolderTurn&) = delete;
+    DirectoryLock(const DirectoryLock&) = delete;
+    DirectoryLock& operator=(const DirectoryLock&) = delete;
 
 private:
     int descriptor_;
 };
 
-std::string word_for(CertRole role) { return role == CertRole::member ? "member" : "client"; }
+std::string cert_role_name(CertRole role) { return role == CertRole::member ? "member" : "client"; }
 
-PairOfFiles files_of_authority(const std::filesystem::path& folder, CertRole role) {
-    return PairOfFiles(folder / (word_for(role) + "-ca"));
+CertFiles files_of_authority(const std::filesystem::path& folder, CertRole role) {
+    return CertFiles(folder / (cert_role_name(role) + "-ca"));
 }
 
 // A dangling symbolic link also counts.
-bool is_taken(const std::string& file) {
+bool path_exists(const std::string& file) {
     struct stat found {};
     return ::lstat(file.c_str(), &found) == 0;
 }
@@ -81,7 +81,7 @@ std::optional<Complaint> write_together(const std::vector<FileToWrite>& files) {
     return std::nullopt;
 }
 
-Result<tls::Authority, Complaint> load_authority(const PairOfFiles& files, tls::Date now) {
+Result<tls::Authority, Complaint> load_authority(const CertFiles& files, tls::Date now) {
     if (::access(files.certificate.c_str(), F_OK) != 0 && errno == ENOENT) {
         return Complaint{
             "cannot find " + files.certificate +
@@ -111,46 +111,46 @@ Result<tls::Authority, Complaint> load_authority(const PairOfFiles& files, tls::
 }
 
 Result<std::vector<std::string>, Complaint> hosts_of(const std::string& file) {
-    const auto refusal = [](const std::string& why) {
+    const auto error_for = [](const std::string& why) {
         return Complaint{why + "; specify the hosts with --host"};
     };
     const auto certificates = read_certificates(file);
-    if (!certificates) return refusal(certificates.error().text);
+    if (!certificates) return error_for(certificates.error().text);
     tls::Names names = certificates->front().names();
     std::vector<std::string> hosts = std::move(names.dns);
     hosts.insert(hosts.end(), names.ips.begin(), names.ips.end());
-    if (hosts.empty()) return refusal(file + " contains no host names or IP addresses");
+    if (hosts.empty()) return error_for(file + " contains no host names or IP addresses");
     for (std::string& host : hosts) {
         const auto read = tls::read_host(host);
-        if (!read) return refusal(file + ": " + read.error().what);
+        if (!read) return error_for(file + ": " + read.error().what);
         host = *read;
     }
     return hosts;
 }
 
 // A renewal may overwrite only a file that holds just an older certificate for this key.
-std::optional<Complaint> check_replaceable(const PairOfFiles& files, const tls::Key& key) {
-    const auto refusal = [](const std::string& why) {
+std::optional<Complaint> check_replaceable(const CertFiles& files, const tls::Key& key) {
+    const auto error_for = [](const std::string& why) {
         return Complaint{why + "; --renew does not replace such a file"};
     };
     const auto blocks = read_pem_blocks(files.certificate);
-    if (!blocks) return refusal(blocks.error().text);
+    if (!blocks) return error_for(blocks.error().text);
     if (blocks->size() > 1)
-        return refusal(files.certificate + " contains more than a single certificate");
+        return error_for(files.certificate + " contains more than a single certificate");
     const auto old = read_certificates(files.certificate);
-    if (!old) return refusal(old.error().text);
-    if (old->front().is_authority()) return refusal(files.certificate + " is a CA certificate");
+    if (!old) return error_for(old.error().text);
+    if (old->front().is_authority()) return error_for(files.certificate + " is a CA certificate");
     if (old->front().belongs_to(key)) return std::nullopt;
-    return refusal(files.certificate + " does not match the key " + files.key);
+    return error_for(files.certificate + " does not match the key " + files.key);
 }
 
-Result<tls::Key, Complaint> key_for(const PairOfFiles& files, bool renew) {
-    const bool has_key = is_taken(files.key);
+Result<tls::Key, Complaint> key_for(const CertFiles& files, bool renew) {
+    const bool has_key = path_exists(files.key);
     if (renew && has_key) return read_private_key(files.key);
     if (has_key)
         return Complaint{files.key +
                          " already exists; use --renew to issue a new certificate for this key"};
-    if (is_taken(files.certificate)) {
+    if (path_exists(files.certificate)) {
         return Complaint{files.certificate + " exists but its key is missing; restore " +
                          files.key + " and use --renew, or remove the certificate and try again"};
     }
@@ -160,61 +160,61 @@ Result<tls::Key, Complaint> key_for(const PairOfFiles& files, bool renew) {
 
 }  // namespace
 
-Result<std::vector<MadeCert>, Complaint> make_authorities(const std::filesystem::path& folder,
+Result<std::vector<IssuedCert>, Complaint> make_authorities(const std::filesystem::path& folder,
                                                           tls::Validity validity) {
     if (auto complaint = make_private_folder(folder)) return *complaint;
-    const FolderTurn turn(folder);
+    const DirectoryLock directory_lock(folder);
     // During a rotation, old and new CAs are in one bundle, and operators must be able to tell them
     // apart.
-    const std::string mark = " CA " + random_id().substr(0, 8);
-    std::vector<MadeCert> made;
+    const std::string suffix = " CA " + random_id().substr(0, 8);
+    std::vector<IssuedCert> issued;
     std::vector<FileToWrite> texts;
     for (const CertRole role : {CertRole::member, CertRole::client}) {
-        const PairOfFiles files = files_of_authority(folder, role);
+        const CertFiles files = files_of_authority(folder, role);
         for (const std::string& file : {files.key, files.certificate}) {
-            if (is_taken(file))
+            if (path_exists(file))
                 return Complaint{file + " already exists; use a different --dir for new CAs"};
         }
-        const auto authority = tls::Authority::create("Gavel " + word_for(role) + mark, validity);
+        const auto authority = tls::Authority::create("Gavel " + cert_role_name(role) + suffix, validity);
         texts.push_back({files.key, authority.key.pem()});
         texts.push_back({files.certificate, authority.certificate.pem()});
-        made.push_back({authority.certificate, files.certificate, files.key});
+        issued.push_back({authority.certificate, files.certificate, files.key});
     }
     if (auto complaint = write_together(texts)) return *complaint;
-    return made;
+    return issued;
 }
 
-Result<MadeCert, Complaint> make_certificate(const std::filesystem::path& folder, CertOrder order,
+Result<IssuedCert, Complaint> make_certificate(const std::filesystem::path& folder, CertRequest request,
                                              tls::Date now) {
-    const FolderTurn turn(folder);
-    const PairOfFiles ca_files = files_of_authority(folder, order.role);
+    const DirectoryLock directory_lock(folder);
+    const CertFiles ca_files = files_of_authority(folder, request.role);
     const auto authority = load_authority(ca_files, now);
     if (!authority) return authority.error();
-    const std::filesystem::path place = folder / (word_for(order.role) + 's');
-    const PairOfFiles files(place / order.subject.name);
-    const auto key = key_for(files, order.renew);
+    const std::filesystem::path role_folder = folder / (cert_role_name(request.role) + 's');
+    const CertFiles files(role_folder / request.subject.name);
+    const auto key = key_for(files, request.renew);
     if (!key) return key.error();
-    if (is_taken(files.certificate)) {
+    if (path_exists(files.certificate)) {
         if (auto complaint = check_replaceable(files, *key)) return *complaint;
     }
-    if (order.role == CertRole::member && order.subject.hosts.empty()) {
+    if (request.role == CertRole::member && request.subject.hosts.empty()) {
         const auto hosts = hosts_of(files.certificate);
         if (!hosts) return hosts.error();
-        order.subject.hosts = *hosts;
+        request.subject.hosts = *hosts;
     }
-    order.validity.ends = std::min(order.validity.ends, authority->certificate.validity().ends);
-    const auto certificate = authority->sign(order.subject, *key, order.validity);
+    request.validity.ends = std::min(request.validity.ends, authority->certificate.validity().ends);
+    const auto certificate = authority->sign(request.subject, *key, request.validity);
     if (!certificate) {
         return Complaint{ca_files.certificate +
                          " cannot issue this certificate: " + certificate.error().what};
     }
 
     std::vector<FileToWrite> texts;
-    if (!order.renew) texts.push_back({files.key, key->pem()});
+    if (!request.renew) texts.push_back({files.key, key->pem()});
     texts.push_back({files.certificate, certificate->pem()});
-    if (auto complaint = make_private_folder(place)) return *complaint;
+    if (auto complaint = make_private_folder(role_folder)) return *complaint;
     if (auto complaint = write_together(texts)) return *complaint;
-    return MadeCert{*certificate, files.certificate, files.key};
+    return IssuedCert{*certificate, files.certificate, files.key};
 }
 
 }  // namespace gavel::cli

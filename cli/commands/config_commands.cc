@@ -201,7 +201,7 @@ int preview_removal(const Context& context, const RemoveOptions& options) {
     }
     printer.finish();
     const auto& credentials = context.endpoints.front().credentials;
-    const bool is_partial = credentials && credentials->was_told_a_part;
+    const bool is_partial = credentials && credentials->saw_partial_response;
     context.say(std::string("dry run: would remove ") + (is_partial ? "at least " : "") +
                 std::to_string(count) + (count == 1 ? " key" : " keys"));
     return exit_success;
@@ -255,7 +255,7 @@ private:
             const auto page = call_json(client_, {.target = target});
             if (!page) return page.error();
             for (const auto& item : page->value("items", nlohmann::json::array())) {
-                if (!is_odd_name(text_of(item, "key"))) names.push_back(text_of(item, "key"));
+                if (!is_consul_only_name(text_of(item, "key"))) names.push_back(text_of(item, "key"));
             }
             const std::string cursor = text_of(*page, "next_cursor");
             if (!names.empty() || cursor.empty()) return names;

@@ -54,7 +54,7 @@ int erase_history(const Context& context, const std::string& key) {
     const auto answer =
         call_json(client, {.method = "DELETE", .target = history_target(key), .needs_key = true});
     if (!answer) return context.fail(answer.error());
-    return tell_change(context, *answer,
+    return print_change(context, *answer,
                        "erased the old values of " + key + " (" + text_of(*answer, "erased") + ')');
 }
 

@@ -13,11 +13,11 @@
 namespace gavel::cli {
 namespace {
 
-Failure only_old_members(const std::vector<Endpoint>& silent = {}) {
+Failure only_old_members(const std::vector<Endpoint>& unresponsive = {}) {
     std::string detail =
         "the members that responded support only format level 1; restart them one at a time with "
         "the new version of gaveld";
-    for (const char* before = "; no response from "; const Endpoint& endpoint : silent) {
+    for (const char* before = "; no response from "; const Endpoint& endpoint : unresponsive) {
         detail += std::exchange(before, ", ") + endpoint.url();
     }
     return {.code = "upgrade-blocked", .detail = std::move(detail)};
@@ -25,7 +25,7 @@ Failure only_old_members(const std::vector<Endpoint>& silent = {}) {
 
 // A member of the release at 705a2b5 lacks this resource, so it is skipped. A newer member can name
 // every obstacle.
-Result<nlohmann::json, Failure> ask_for_rise(std::vector<Endpoint> endpoints, bool dry_run) {
+Result<nlohmann::json, Failure> request_upgrade(std::vector<Endpoint> endpoints, bool dry_run) {
     const Call call{.method = "POST",
                     .target = dry_run ? "/v1/upgrade?dry_run=true" : "/v1/upgrade",
                     .attempt_limit = std::chrono::seconds(16),
@@ -33,15 +33,15 @@ Result<nlohmann::json, Failure> ask_for_rise(std::vector<Endpoint> endpoints, bo
                     .awaits_last_answer = true};
     Failure failure = only_old_members();
     bool is_in_doubt = false;
-    for (bool met_an_old_one = false; !endpoints.empty(); met_an_old_one = true) {
+    for (bool saw_old_member = false; !endpoints.empty(); saw_old_member = true) {
         Client client(endpoints);
-        auto answer = call_json(client, call);
-        if (answer) return answer;
-        const std::string& code = answer.error().code;
-        is_in_doubt = is_in_doubt || answer.error().was_in_doubt;
+        auto response = call_json(client, call);
+        if (response) return response;
+        const std::string& code = response.error().code;
+        is_in_doubt = is_in_doubt || response.error().was_in_doubt;
         if (code != "not-found") {
-            const bool rest_is_silent = met_an_old_one && code == "unreachable";
-            failure = rest_is_silent ? only_old_members(endpoints) : answer.error();
+            const bool is_rest_unreachable = saw_old_member && code == "unreachable";
+            failure = is_rest_unreachable ? only_old_members(endpoints) : response.error();
             break;
         }
         std::erase(endpoints, client.present());
@@ -75,27 +75,27 @@ std::optional<Failure> unfinished_rolling_upgrade(const Context& context, std::u
                              older + "; upgrade gaveld there first"};
 }
 
-int raise_level(const Context& context, bool dry_run) {
-    const auto answer = ask_for_rise(context.endpoints, dry_run);
-    if (!answer) {
-        const auto problem = parse_json(answer.error().body);
+int finalise_upgrade(const Context& context, bool dry_run) {
+    const auto response = request_upgrade(context.endpoints, dry_run);
+    if (!response) {
+        const auto problem = parse_json(response.error().body);
         const bool wants_json = context.format == Format::json || context.format == Format::jsonl;
         if (wants_json && problem.contains("obstacles")) {
             print_json(context, problem);
         }
-        return context.fail(answer.error());
+        return context.fail(response.error());
     }
-    const std::string from = text_of(*answer, "from_level");
-    const std::string level = text_of(*answer, "format_level");
+    const std::string from = text_of(*response, "from_level");
+    const std::string level = text_of(*response, "format_level");
     if (from == level) {
         const auto blocked =
-            unfinished_rolling_upgrade(context, answer->value("format_level", std::uint64_t{0}));
+            unfinished_rolling_upgrade(context, response->value("format_level", std::uint64_t{0}));
         if (blocked) return context.fail(*blocked);
     }
     if (context.format == Format::value) {
         context.out << level << '\n';
     } else if (context.format != Format::table) {
-        print_json(context, *answer);
+        print_json(context, *response);
     } else if (from == level) {
         context.out << "the cluster is already at format level " << level << "\n";
     } else {
@@ -114,7 +114,7 @@ void add_upgrade_command(CLI::App& app, Action& action) {
     command->add_flag("--dry-run", *dry_run,
                       "Check whether anything blocks the upgrade, without changing the cluster");
     command->callback([&action, dry_run] {
-        action = [dry_run](Context& context) { return raise_level(context, *dry_run); };
+        action = [dry_run](Context& context) { return finalise_upgrade(context, *dry_run); };
     });
 }
 

@@ -27,17 +27,17 @@ using std::chrono::milliseconds;
 using Clock = std::chrono::steady_clock;
 
 // A member without a quorum reports that within this time.
-constexpr milliseconds look_limit = 3s;
-constexpr milliseconds least_look_limit = 1s;
+constexpr milliseconds check_time_max = 3s;
+constexpr milliseconds check_time_min = 1s;
 // This bounds the delay that an unresponsive member causes, and stays below proxies' timeouts.
 constexpr milliseconds longest_poll = 10s;
-constexpr milliseconds pause_between_looks = 200ms;
+constexpr milliseconds check_interval = 200ms;
 
-struct Sight {
-    std::string lack{};  // This says what is missing, and is empty if the condition is met.
-    bool passes_unannounced = false;  // No watch event would announce the change.
+struct Observation {
+    std::string unmet{};  // This says what is missing, and is empty if the condition is met.
+    bool changes_silently = false;  // No watch event would announce the change.
 };
-using Look = Result<Sight, Failure>;
+using CheckResult = Result<Observation, Failure>;
 
 class Waiter {
 public:
@@ -46,38 +46,38 @@ public:
 
     // Repeats `check` until the condition is met. `watched` is the query of a watch on what it
     // checks, or empty if there is none.
-    int until(const std::string& watched, const std::function<Look()>& look) {
+    int until(const std::string& watched, const std::function<CheckResult()>& check) {
         for (;;) {
             // The position is read before the check, so that no change is missed between the two.
-            const std::string position = looked_ ? position_now(watched) : "";
-            const bool is_first = !std::exchange(looked_, true);
-            const Look sight = look();
-            if (sight && sight->lack.empty()) return exit_success;
-            if (!sight && !sight.error().retryable) return context_.fail(sight.error());
+            const std::string position = has_checked_ ? position_now(watched) : "";
+            const bool is_first = !std::exchange(has_checked_, true);
+            const CheckResult observed = check();
+            if (observed && observed->unmet.empty()) return exit_success;
+            if (!observed && !observed.error().retryable) return context_.fail(observed.error());
             if (left() == 0ms) {
                 context_.say("timed out after " + format_duration(timeout_.value_or(0ms)) + ": " +
-                                 (sight ? sight->lack : describe(sight.error())),
+                                 (observed ? observed->unmet : describe(observed.error())),
                              Tone::bad);
                 return exit_timed_out;
             }
-            if (!sight && told_.insert(sight.error().code).second)
-                context_.say("waiting: " + describe(sight.error()));
-            const bool has_watch = sight && !sight->passes_unannounced && !position.empty();
+            if (!observed && reported_codes_.insert(observed.error().code).second)
+                context_.say("waiting: " + describe(observed.error()));
+            const bool has_watch = observed && !observed->changes_silently && !position.empty();
             if (has_watch && await_change(watched, position)) continue;
-            if (!is_first) client_.pause(std::min(pause_between_looks, left()));
+            if (!is_first) client_.pause(std::min(check_interval, left()));
         }
     }
 
     // Tries each endpoint once, until one responds for the cluster.
-    Result<HttpResponse, Failure> ask(const std::string& target) {
+    Result<HttpResponse, Failure> get(const std::string& target) {
         std::optional<Failure> worst;
         bool do_all_mismatch = true;
         for (std::size_t tries = 0; tries < context_.endpoints.size(); ++tries) {
-            auto answer = client_.attempt({.target = target, .attempt_limit = limit()});
-            if (answer || !answer.error().retryable) return answer;
-            const bool says_more = answer.error().status != 0 && !answer.error().is_foreign;
-            if (!worst || says_more) worst = answer.error();
-            do_all_mismatch = do_all_mismatch && answer.error().mismatch != Failure::Mismatch::none;
+            auto response = client_.attempt({.target = target, .attempt_limit = limit()});
+            if (response || !response.error().retryable) return response;
+            const bool is_from_member = response.error().status != 0 && !response.error().is_foreign;
+            if (!worst || is_from_member) worst = response.error();
+            do_all_mismatch = do_all_mismatch && response.error().mismatch != Failure::Mismatch::none;
         }
         Failure failure = worst.value_or(Failure{});
         // A mismatched certificate or scheme is permanent, so waiting would not help.
@@ -88,42 +88,42 @@ public:
         return failure;
     }
 
-    milliseconds limit() const { return std::clamp(left(), least_look_limit, look_limit); }
+    milliseconds limit() const { return std::clamp(left(), check_time_min, check_time_max); }
 
 private:
     milliseconds left() const {
         if (!timeout_) return milliseconds::max();
-        return std::max(std::chrono::ceil<milliseconds>(began_ + *timeout_ - Clock::now()), 0ms);
+        return std::max(std::chrono::ceil<milliseconds>(started_at_ + *timeout_ - Clock::now()), 0ms);
     }
 
     // Returns an empty string if no position is available.
     std::string position_now(const std::string& watched) {
         if (watched.empty() || left() == 0ms) return {};
-        const auto answer = client_.attempt(
+        const auto response = client_.attempt(
             {.target = "/v1/watch?" + watched + "&wait=1ms", .attempt_limit = limit()});
-        return answer ? text_of(parse_json(answer->body), "position") : "";
+        return response ? text_of(parse_json(response->body), "position") : "";
     }
 
     bool await_change(const std::string& watched, const std::string& position) {
         const milliseconds wait = std::clamp(left(), 1ms, longest_poll);
-        const auto answer =
+        const auto response =
             client_.attempt({.target = "/v1/watch?" + watched + "&since=" + position +
                                        "&wait=" + format_duration(wait),
-                             .attempt_limit = wait + least_look_limit});
+                             .attempt_limit = wait + check_time_min});
         // The pause prevents a frequently changing key or lock from keeping a member busy.
         client_.pause(std::min(10ms, left()));
-        return answer.has_value();
+        return response.has_value();
     }
 
     const Context& context_;
     Client client_;
     std::optional<milliseconds> timeout_;
-    Clock::time_point began_ = Clock::now();
-    bool looked_ = false;
-    std::set<std::string> told_{};
+    Clock::time_point started_at_ = Clock::now();
+    bool has_checked_ = false;
+    std::set<std::string> reported_codes_{};
 };
 
-struct Wish {
+struct WaitOptions {
     std::optional<milliseconds> timeout{};
     std::string name{};
     bool healthy = false;
@@ -135,7 +135,7 @@ struct Wish {
 };
 
 // A voter that has just become unresponsive still counts for about 2.4 seconds.
-std::string lack_of_voters(const Survey& survey, std::uint64_t wanted) {
+std::string missing_voters(const Survey& survey, std::uint64_t wanted) {
     const auto serves = [&](const KnownMember& member) {
         const Asked* asked = survey.find(member.id);
         const bool is_up = asked != nullptr
@@ -148,20 +148,20 @@ std::string lack_of_voters(const Survey& survey, std::uint64_t wanted) {
     return std::to_string(count) + " of " + std::to_string(wanted) + " voters are ready";
 }
 
-Look look_at_cluster(const Context& context, Waiter& waiter, const Wish& wish) {
-    if (const auto ready = waiter.ask("/readyz"); !ready) return ready.error();
-    if (!wish.healthy && !wish.voters) return Sight{};
-    if (const auto allowed = waiter.ask("/v1/members"); !allowed) return allowed.error();
+CheckResult check_cluster_condition(const Context& context, Waiter& waiter, const WaitOptions& options) {
+    if (const auto ready = waiter.get("/readyz"); !ready) return ready.error();
+    if (!options.healthy && !options.voters) return Observation{};
+    if (const auto allowed = waiter.get("/v1/members"); !allowed) return allowed.error();
     const Survey survey = take_survey(context.endpoints, waiter.limit());
-    if (survey.best() == nullptr) return Sight{"no member responded"};
-    if (wish.healthy) {
+    if (survey.best() == nullptr) return Observation{"no member responded"};
+    if (options.healthy) {
         const auto findings = diagnose(survey);
         if (!is_healthy(findings)) {
             const Finding& worst = findings.front();
-            return Sight{(worst.who.empty() ? "" : worst.who + ": ") + worst.what};
+            return Observation{(worst.who.empty() ? "" : worst.who + ": ") + worst.what};
         }
     }
-    return Sight{lack_of_voters(survey, wish.voters.value_or(0))};
+    return Observation{missing_voters(survey, options.voters.value_or(0))};
 }
 
 std::uint64_t revision_of_tag(std::string_view etag) {
@@ -171,21 +171,21 @@ std::uint64_t revision_of_tag(std::string_view etag) {
     return revision;
 }
 
-Look look_at_key(Waiter& waiter, const Wish& wish) {
-    const auto key = waiter.ask("/v1/config/" + percent_encode(wish.name));
+CheckResult check_key_condition(Waiter& waiter, const WaitOptions& options) {
+    const auto key = waiter.get("/v1/config/" + percent_encode(options.name));
     if (!key && key.error().code != "key-not-found") return key.error();
-    if (!key) return Sight{wish.absent ? "" : "there is no key " + wish.name};
-    if (wish.absent) return Sight{wish.name + " still exists"};
-    if (wish.value && key->body != *wish.value) return Sight{wish.name + " has a different value"};
+    if (!key) return Observation{options.absent ? "" : "there is no key " + options.name};
+    if (options.absent) return Observation{options.name + " still exists"};
+    if (options.value && key->body != *options.value) return Observation{options.name + " has a different value"};
     const std::uint64_t revision = revision_of_tag(key->header("etag"));
-    if (revision > wish.after.value_or(0)) return Sight{};
-    return Sight{wish.name + " is at revision " + std::to_string(revision)};
+    if (revision > options.after.value_or(0)) return Observation{};
+    return Observation{options.name + " is at revision " + std::to_string(revision)};
 }
 
-Look look_at_lock(Waiter& waiter, const Wish& wish) {
-    const auto answer = waiter.ask("/v1/locks/" + percent_encode(wish.name));
-    if (!answer) return answer.error();
-    const auto lock = parse_json(answer->body);
+CheckResult check_lock_condition(Waiter& waiter, const WaitOptions& options) {
+    const auto response = waiter.get("/v1/locks/" + percent_encode(options.name));
+    if (!response) return response.error();
+    const auto lock = parse_json(response->body);
     const std::string held = text_of(lock, "held");
     if (held.empty()) {
         return Failure{
@@ -193,64 +193,64 @@ Look look_at_lock(Waiter& waiter, const Wish& wish) {
             .detail =
                 "the response does not describe a lock; check that the endpoint is a Gavel member"};
     }
-    if (wish.held) return Sight{held == "true" ? "" : wish.name + " is not held"};
-    if (held == "true") return Sight{wish.name + " is held by " + holders_account(lock)};
-    if (text_of(lock, "delay").empty()) return Sight{};
-    return Sight{.lack = wish.name + " is in its lock-delay", .passes_unannounced = true};
+    if (options.held) return Observation{held == "true" ? "" : options.name + " is not held"};
+    if (held == "true") return Observation{options.name + " is held by " + holders_account(lock)};
+    if (text_of(lock, "delay").empty()) return Observation{};
+    return Observation{.unmet = options.name + " is in its lock-delay", .changes_silently = true};
 }
 
-CLI::App* add_wait(CLI::App& group, const std::string& name, const std::string& help, Wish& wish) {
+CLI::App* add_wait(CLI::App& group, const std::string& name, const std::string& help, WaitOptions& options) {
     auto* command = group.add_subcommand(name, help);
-    add_duration(*command, "--timeout", wish.timeout,
+    add_duration(*command, "--timeout", options.timeout,
                  "Exit with 124 after this time; 0s checks once");
     return command;
 }
 
 void add_wait_for_cluster(CLI::App& group, Action& action) {
-    auto wish = std::make_shared<Wish>();
-    auto* command = add_wait(group, "cluster", "Wait until the cluster is ready", *wish);
-    add_number(*command, "--voters", wish->voters,
+    auto options = std::make_shared<WaitOptions>();
+    auto* command = add_wait(group, "cluster", "Wait until the cluster is ready", *options);
+    add_number(*command, "--voters", options->voters,
                "Also wait until this many voters are up and have caught up", 1);
-    command->add_flag("--healthy", wish->healthy, "Also wait until gavel doctor finds no problems");
-    command->callback([&action, wish] {
-        action = [wish](Context& context) {
-            Waiter waiter(context, wish->timeout);
-            return waiter.until("", [&] { return look_at_cluster(context, waiter, *wish); });
+    command->add_flag("--healthy", options->healthy, "Also wait until gavel doctor finds no problems");
+    command->callback([&action, options] {
+        action = [options](Context& context) {
+            Waiter waiter(context, options->timeout);
+            return waiter.until("", [&] { return check_cluster_condition(context, waiter, *options); });
         };
     });
 }
 
 void add_wait_for_key(CLI::App& group, Action& action) {
-    auto wish = std::make_shared<Wish>();
-    auto* command = add_wait(group, "key", "Wait until a key exists", *wish);
-    add_name(*command, "KEY", wish->name, "Key to wait for")->required();
+    auto options = std::make_shared<WaitOptions>();
+    auto* command = add_wait(group, "key", "Wait until a key exists", *options);
+    add_name(*command, "KEY", options->name, "Key to wait for")->required();
     auto* value = command->add_option_function<std::string>(
-        "--value", [wish](const std::string& text) { wish->value = text; },
+        "--value", [options](const std::string& text) { options->value = text; },
         "Also wait until the key has exactly this value");
-    auto* after = add_number(*command, "--after", wish->after,
+    auto* after = add_number(*command, "--after", options->after,
                              "Also wait until the key has been written after this revision");
-    command->add_flag("--absent", wish->absent, "Wait until the key does not exist instead")
+    command->add_flag("--absent", options->absent, "Wait until the key does not exist instead")
         ->excludes(value, after);
-    command->callback([&action, wish] {
-        action = [wish](Context& context) {
-            Waiter waiter(context, wish->timeout);
-            return waiter.until("key=" + percent_encode(wish->name),
-                                [&] { return look_at_key(waiter, *wish); });
+    command->callback([&action, options] {
+        action = [options](Context& context) {
+            Waiter waiter(context, options->timeout);
+            return waiter.until("key=" + percent_encode(options->name),
+                                [&] { return check_key_condition(waiter, *options); });
         };
     });
 }
 
 void add_wait_for_lock(CLI::App& group, Action& action) {
-    auto wish = std::make_shared<Wish>();
+    auto options = std::make_shared<WaitOptions>();
     auto* command =
-        add_wait(group, "lock", "Wait until a lock is free, without acquiring it", *wish);
-    add_name(*command, "NAME", wish->name, "Name of the lock")->required();
-    command->add_flag("--held", wish->held, "Wait until the lock is held instead");
-    command->callback([&action, wish] {
-        action = [wish](Context& context) {
-            Waiter waiter(context, wish->timeout);
-            return waiter.until("locks=" + percent_encode(wish->name),
-                                [&] { return look_at_lock(waiter, *wish); });
+        add_wait(group, "lock", "Wait until a lock is free, without acquiring it", *options);
+    add_name(*command, "NAME", options->name, "Name of the lock")->required();
+    command->add_flag("--held", options->held, "Wait until the lock is held instead");
+    command->callback([&action, options] {
+        action = [options](Context& context) {
+            Waiter waiter(context, options->timeout);
+            return waiter.until("locks=" + percent_encode(options->name),
+                                [&] { return check_lock_condition(waiter, *options); });
         };
     });
 }

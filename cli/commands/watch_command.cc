@@ -164,7 +164,7 @@ private:
     // False ends the watch, with exit_code_ set.
     bool take(const SseEvent& event) {
         const auto id = event.id ? parse_event_id(*event.id) : std::nullopt;
-        const auto data = parse_json_keeping(event.data, "value");
+        const auto data = parse_json_preserving(event.data, "value");
         if (event.type == "reset") return begin_anew(id, data);
         if (event.type == "access" && data.is_object()) {
             context_.say(text_of(data, "detail"));

@@ -87,7 +87,7 @@ public:
     std::vector<Finding> examine() {
         clusters();
         if (health_check_.check_bootstrap()) {
-            for (Finding& each : diagnose_wires(survey_)) health_check_.add(std::move(each));
+            for (Finding& each : diagnose_tls(survey_)) health_check_.add(std::move(each));
             return health_check_.take();
         }
         health_check_.check_quorum();
@@ -96,7 +96,7 @@ public:
         unknown_addresses();
         hidden_members();
         health_check_.check_members();
-        for (Finding& each : diagnose_wires(survey_)) health_check_.add(std::move(each));
+        for (Finding& each : diagnose_tls(survey_)) health_check_.add(std::move(each));
         for (Finding& each : diagnose_restarts(survey_)) health_check_.add(std::move(each));
         clocks();
         endpoints();

@@ -120,7 +120,7 @@ void complete_survey(const Context& context, Survey& survey) {
     if (given == context.endpoints.end()) return;
     Client client({*given});
     const auto turns =
-        read_turns(client, {.attempt_limit = doctor_patience, .patience = milliseconds{0}}, true,
+        read_restart_queue(client, {.attempt_limit = doctor_patience, .patience = milliseconds{0}}, true,
                    survey.best()->members);
     if (turns) survey.turns = *turns;
 }

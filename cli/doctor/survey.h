@@ -50,7 +50,7 @@ struct Survey {
     std::vector<Asked> asked{};
     bool is_by_socket_alone = false;  // No other endpoint was given, and no file of TLS.
     std::string cluster{};            // Its name in config.toml, if any.
-    Turns turns{};                    // Only the doctor asks for them.
+    RestartQueue turns{};                    // Only the doctor asks for them.
     // Where not all could be asked: who does not hear whom, as best() has been told.
     std::set<std::pair<std::uint64_t, std::uint64_t>> apart{};
     std::optional<std::size_t> alive_told{};  // Likewise: the voters that a member counts itself.

@@ -14,17 +14,17 @@ namespace {
 
 using Names = std::set<std::string>;
 
-constexpr std::chrono::minutes callers_memory{10};  // A member remembers its clients for this long.
+constexpr std::chrono::minutes client_history{10};  // A member remembers its clients for this long.
 
 // Holds what differs between the peer port and the client port.
-struct PortWords {
+struct PortTexts {
     PortStatus MemberStatus::*port;
-    std::string with_whom;
+    std::string party;
     std::string mode_option;
     std::string first_options;
     std::string authority_option;
-    std::string with_require;  // This advice is added to the step that switches to `require`.
-    std::string for_plain;  // This advice is given while plaintext connections are in use.
+    std::string require_advice;  // This advice is added to the step that switches to `require`.
+    std::string plaintext_advice;  // This advice is given while plaintext connections are in use.
 };
 
 std::string listed(const Names& names) {
@@ -34,15 +34,15 @@ std::string listed(const Names& names) {
 }
 
 // Diagnoses the TLS state of one port from the reports of all members.
-class PortDoctor {
+class PortDiagnosis {
 public:
-    PortDoctor(const Survey& survey, PortWords words) : words_(std::move(words)) {
+    PortDiagnosis(const Survey& survey, PortTexts texts) : texts_(std::move(texts)) {
         for (const KnownMember& member : survey.best()->members) {
             const Asked* asked = survey.find(member.id);
             if (asked == nullptr) {
-                unasked_.insert(member.name);
+                not_queried_.insert(member.name);
             } else {
-                note(member.name, asked->status.*words_.port);
+                add_member(member.name, asked->status.*texts_.port);
             }
         }
     }
@@ -56,17 +56,17 @@ public:
                              "Use the same --tls-client-ca and --tls-client on all members."});
         }
         if (authorities_.size() < 2) return;
-        for (const auto& [sha256, authority] : authorities_) found.push_back(of(authority));
+        for (const auto& [sha256, authority] : authorities_) found.push_back(authority_finding(authority));
     }
 
 private:
     struct Authority {
-        std::string called{};
+        std::string label{};
         Names trusted_by{};
         Names used_by{};
     };
 
-    void note(const std::string& member, const PortStatus& port) {
+    void add_member(const std::string& member, const PortStatus& port) {
         by_mode_[port.mode].insert(member);
         if (port.mode != "off") {
             with_tls_.insert(member);
@@ -75,13 +75,13 @@ private:
         }
         if (!port.authorities.empty()) with_authorities_.insert(member);
         plain_.insert(port.plain.begin(), port.plain.end());
-        for (const PortStatus::Authority& told : port.authorities) {
-            Authority& authority = authorities_[told.sha256];
+        for (const PortStatus::Authority& reported : port.authorities) {
+            Authority& authority = authorities_[reported.sha256];
             // An old and a new CA may have the same name.
-            authority.called = told.subject + " (" + told.sha256.substr(0, 8) + ", valid from " +
-                               told.begins.substr(0, 10) + ')';
+            authority.label = reported.subject + " (" + reported.sha256.substr(0, 8) + ", valid from " +
+                               reported.begins.substr(0, 10) + ')';
             authority.trusted_by.insert(member);
-            authority.used_by.insert(told.used_by.begin(), told.used_by.end());
+            authority.used_by.insert(reported.used_by.begin(), reported.used_by.end());
         }
     }
 
@@ -89,44 +89,44 @@ private:
         const auto step = [](const Names& who, const std::string& what, const std::string& advice) {
             return Finding{Finding::Level::warning, "tls-next", listed(who), what, advice};
         };
-        const std::string require = words_.mode_option + " require";
+        const std::string require = texts_.mode_option + " require";
         if (!by_mode_["off"].empty()) {
-            return step(by_mode_["off"], "TLS is disabled for connections with " + words_.with_whom,
-                        "Restart the members one at a time with " + words_.first_options + " and " +
-                            words_.mode_option + " prefer.");
+            return step(by_mode_["off"], "TLS is disabled for connections with " + texts_.party,
+                        "Restart the members one at a time with " + texts_.first_options + " and " +
+                            texts_.mode_option + " prefer.");
         }
         const std::string what =
-            "plaintext connections are still accepted from " + words_.with_whom;
+            "plaintext connections are still accepted from " + texts_.party;
         if (!plain_.empty()) {
             return step(by_mode_["prefer"],
                         what + "; " + require + " would disconnect " + listed(plain_),
-                        words_.for_plain);
+                        texts_.plaintext_advice);
         }
-        if (!unasked_.empty()) {
+        if (!not_queried_.empty()) {
             return step(by_mode_["prefer"], what,
-                        "Run gavel doctor again when it can also query " + listed(unasked_) + ".");
+                        "Run gavel doctor again when it can also query " + listed(not_queried_) + ".");
         }
-        const std::string caution = words_.port == &MemberStatus::clients ? of_rare_clients() : "";
+        const std::string caution = texts_.port == &MemberStatus::clients ? rare_clients_caution() : "";
         return step(by_mode_["prefer"], what + ", but none is in use",
                     caution + "Restart the members one at a time with " + require + '.' +
-                        words_.with_require);
+                        texts_.require_advice);
     }
 
     // A member forgets its recent clients when it restarts.
-    std::string of_rare_clients() const {
-        if (watched_ >= callers_memory) return {};
+    std::string rare_clients_caution() const {
+        if (watched_ >= client_history) return {};
         return "A member has been tracking clients for only " + format_duration(watched_) +
                ", so wait if some clients connect less often. ";
     }
 
-    Finding of(const Authority& authority) const {
+    Finding authority_finding(const Authority& authority) const {
         Names lacking = with_authorities_;
         for (const std::string& member : authority.trusted_by) lacking.erase(member);
-        const std::string& option = words_.authority_option;
+        const std::string& option = texts_.authority_option;
         const std::string users = listed(authority.used_by);
         if (!lacking.empty()) {
             const std::string what =
-                "its " + option + " does not contain the CA " + authority.called;
+                "its " + option + " does not contain the CA " + authority.label;
             if (users.empty()) {
                 return {Finding::Level::warning, "ca-next", listed(lacking), what,
                         "If this is the new CA, add it to that file. Otherwise, remove it from the "
@@ -137,36 +137,36 @@ private:
                     "Add the CA to that file. If this is the old CA, remove it everywhere once it "
                     "is no longer in use."};
         }
-        const std::string what = "removing the CA " + authority.called + " from " + option;
+        const std::string what = "removing the CA " + authority.label + " from " + option;
         if (!users.empty()) {
             return {Finding::Level::note, "ca-next", "", what + " would disconnect " + users,
                     "If this is the old CA, first issue them certificates from the new CA. A "
                     "client stays listed until ten minutes after its connection closes."};
         }
-        if (!unasked_.empty()) {
+        if (!not_queried_.empty()) {
             return {Finding::Level::note, "ca-next", "",
                     what + " may disconnect a client or member",
-                    "Run gavel doctor again when it can also query " + listed(unasked_) + "."};
+                    "Run gavel doctor again when it can also query " + listed(not_queried_) + "."};
         }
         return {Finding::Level::note, "ca-next", "",
                 what + " would not disconnect any client or member",
-                of_rare_clients() + "If this is the old CA, remove it."};
+                rare_clients_caution() + "If this is the old CA, remove it."};
     }
 
-    PortWords words_;
+    PortTexts texts_;
     std::map<std::string, Names> by_mode_{};
     Names with_tls_{};
     Names with_authorities_{};
     Names strict_{};  // These members require client certificates.
     Names lenient_{};
-    std::chrono::milliseconds watched_ = callers_memory;
-    Names unasked_{};
+    std::chrono::milliseconds watched_ = client_history;
+    Names not_queried_{};
     Names plain_{};
     std::map<std::string, Authority> authorities_{};
 };
 
 // Adds the steps that remain between the migrations of the two ports, and after them.
-void add_loose_ends(const Survey& survey, std::vector<Finding>& found) {
+void add_remaining_tls_steps(const Survey& survey, std::vector<Finding>& found) {
     bool has_only_peers = true;
     for (const KnownMember& member : survey.best()->members) {
         const Asked* asked = survey.find(member.id);
@@ -189,28 +189,28 @@ void add_loose_ends(const Survey& survey, std::vector<Finding>& found) {
 
 }  // namespace
 
-std::vector<Finding> diagnose_wires(const Survey& survey) {
+std::vector<Finding> diagnose_tls(const Survey& survey) {
     std::vector<Finding> found;
-    PortDoctor(survey, {.port = &MemberStatus::peers,
-                        .with_whom = "other members",
+    PortDiagnosis(survey, {.port = &MemberStatus::peers,
+                        .party = "other members",
                         .mode_option = "--peer-tls",
                         .first_options = "--peer-cert, --peer-key, --peer-ca",
                         .authority_option = "--peer-ca",
-                        .with_require = "",
-                        .for_plain = "Check their logs for the cause of the failed TLS handshake."})
+                        .require_advice = "",
+                        .plaintext_advice = "Check their logs for the cause of the failed TLS handshake."})
         .examine(found);
-    PortDoctor(survey,
+    PortDiagnosis(survey,
                {.port = &MemberStatus::clients,
-                .with_whom = "clients",
+                .party = "clients",
                 .mode_option = "--tls",
                 .first_options = "--tls-cert, --tls-key, --tls-client-ca",
                 .authority_option = "--tls-client-ca",
-                .with_require =
+                .require_advice =
                     " Also change --advertise to an https:// URL, and remove --insecure-listen.",
-                .for_plain = "Switch these clients to https://. A client stays listed for ten "
+                .plaintext_advice = "Switch these clients to https://. A client stays listed for ten "
                              "minutes after it was last seen."})
         .examine(found);
-    add_loose_ends(survey, found);
+    add_remaining_tls_steps(survey, found);
     return found;
 }
 

@@ -10,7 +10,7 @@ namespace gavel::cli {
 
 // Finds the next step in enabling TLS or rotating a CA, and who it would disconnect. The function
 // is pure. At least one member must have responded.
-std::vector<Finding> diagnose_wires(const Survey& survey);
+std::vector<Finding> diagnose_tls(const Survey& survey);
 
 // Returns whether a server listens there whose TLS settings do not match those of this tool.
 inline bool is_mismatched(const Asked& asked) { return asked.mismatch != Failure::Mismatch::none; }

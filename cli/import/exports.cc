@@ -107,7 +107,7 @@ Complaint key_error(const std::string& key, const std::string& why) {
     return {"key '" + shorten(printable(key), shown_name_columns) + "': " + why};
 }
 
-Result<ForeignKey, Complaint> read_consul_entry(const nlohmann::json& entry, std::size_t index) {
+Result<SourceKey, Complaint> read_consul_entry(const nlohmann::json& entry, std::size_t index) {
     const auto* key = entry_field(entry, {"key", "Key"});
     if (key == nullptr || !key->is_string())
         return entry_error(index, "field \"key\" is missing or not a string");
@@ -122,27 +122,27 @@ Result<ForeignKey, Complaint> read_consul_entry(const nlohmann::json& entry, std
                                                     : std::string("an ") + flags->type_name(),
                               shown_name_columns));
     }
-    return ForeignKey{.name = name,
+    return SourceKey{.name = name,
                       .value = *std::move(value),
                       .flags = flags != nullptr ? flags->get<std::uint64_t>() : 0,
                       .is_ephemeral = has_owner(entry, "Session")};
 }
 
-Result<ForeignKey, Complaint> read_etcd_entry(const nlohmann::json& entry, std::size_t index) {
+Result<SourceKey, Complaint> read_etcd_entry(const nlohmann::json& entry, std::size_t index) {
     auto name = decode_field(entry_field(entry, {"key"}), "key");
     if (!name) return entry_error(index, name.error().text);
     if (name->empty()) return entry_error(index, "field \"key\" is missing or empty");
     auto value = decode_field(entry_field(entry, {"value"}), "value");
     if (!value) return key_error(*name, value.error().text);
-    return ForeignKey{.name = *std::move(name),
+    return SourceKey{.name = *std::move(name),
                       .value = *std::move(value),
                       .is_ephemeral = has_owner(entry, "lease")};
 }
 
-ForeignKeys read_entries(const ExportFile& file, const nlohmann::json& entries,
-                         Result<ForeignKey, Complaint> (*read_entry)(const nlohmann::json&,
+SourceKeys read_entries(const ExportFile& file, const nlohmann::json& entries,
+                         Result<SourceKey, Complaint> (*read_entry)(const nlohmann::json&,
                                                                      std::size_t)) {
-    std::vector<ForeignKey> keys;
+    std::vector<SourceKey> keys;
     for (const auto& entry : entries) {
         auto key = read_entry(entry, keys.size());
         if (!key) return file.reject(key.error().text);
@@ -169,7 +169,7 @@ std::optional<std::string> check_empty_etcd_export(const nlohmann::json& documen
 
 }  // namespace
 
-ForeignKeys read_consul_export(const std::string& path) {
+SourceKeys read_consul_export(const std::string& path) {
     const ExportFile file{path, "consul kv export"};
     const auto document = read_export(file);
     if (!document) return document.error();
@@ -177,7 +177,7 @@ ForeignKeys read_consul_export(const std::string& path) {
     return read_entries(file, *document, read_consul_entry);
 }
 
-ForeignKeys read_etcd_export(const std::string& path) {
+SourceKeys read_etcd_export(const std::string& path) {
     const ExportFile file{path, "etcdctl get --prefix '' -w json"};
     const auto document = read_export(file);
     if (!document) return document.error();
@@ -191,7 +191,7 @@ ForeignKeys read_etcd_export(const std::string& path) {
     if (entries != nullptr && !entries->empty())
         return read_entries(file, *entries, read_etcd_entry);
     if (const auto why = check_empty_etcd_export(*document)) return file.reject(*why);
-    return std::vector<ForeignKey>{};
+    return std::vector<SourceKey>{};
 }
 
 }  // namespace gavel::cli

@@ -17,50 +17,50 @@ struct ImportOptions {
     std::string to{};
     std::string consul_endpoint{};
     bool overwrites{};
-    bool skips_unfit{};
+    bool skips_invalid{};
     bool copies_ephemeral{};
-    bool is_dry{};
+    bool is_dry_run{};
     Note note{};
 };
 
 // A dry run prints all lines, because listing them is its purpose.
-void say_some(const Context& context, const std::vector<std::string>& lines, bool says_all) {
-    const std::size_t shown = says_all ? lines.size() : std::min<std::size_t>(lines.size(), 20);
+void print_warnings(const Context& context, const std::vector<std::string>& lines, bool prints_all) {
+    const std::size_t shown = prints_all ? lines.size() : std::min<std::size_t>(lines.size(), 20);
     for (std::size_t i = 0; i < shown; ++i) context.say(lines[i], Tone::warning);
     if (lines.size() > shown)
         context.say("and " + std::to_string(lines.size() - shown) +
                     " more; use --dry-run to list them all");
 }
 
-void print_imported(const Context& context, const ImportPlan& plan, bool is_dry) {
+void print_imported(const Context& context, const ImportPlan& plan, bool is_dry_run) {
     if (context.format == Format::value) {
         context.out << plan.keys.size() << '\n';
     } else if (context.format == Format::table) {
-        context.out << (is_dry ? "would copy " : "copied ") << plan.keys.size()
+        context.out << (is_dry_run ? "would copy " : "copied ") << plan.keys.size()
                     << (plan.keys.size() == 1 ? " key" : " keys");
-        context.out << "; unchanged: " << plan.same << ", replaced: " << plan.different.size()
+        context.out << "; unchanged: " << plan.unchanged << ", replaced: " << plan.different.size()
                     << ", ephemeral: " << plan.ephemeral.size()
-                    << ", invalid: " << plan.unfit.size() << '\n';
+                    << ", invalid: " << plan.invalid.size() << '\n';
     } else {
         print_json(context, {{"copied", plan.keys.size()},
                              {"replaced", plan.different.size()},
-                             {"same", plan.same},
+                             {"same", plan.unchanged},
                              {"ephemeral", plan.ephemeral.size()},
-                             {"unfit", plan.unfit.size()},
-                             {"dry_run", is_dry}});
+                             {"unfit", plan.invalid.size()},
+                             {"dry_run", is_dry_run}});
     }
 }
 
 // Reports the keys that are skipped or replaced. Returns an exit code if the import must stop.
-std::optional<int> judge_plan(const Context& context, const ImportPlan& plan,
+std::optional<int> validate_plan(const Context& context, const ImportPlan& plan,
                               const ImportOptions& options) {
-    say_some(context, plan.ephemeral, options.is_dry);
+    print_warnings(context, plan.ephemeral, options.is_dry_run);
     if (!plan.ephemeral.empty())
         context.say(
             "ephemeral keys are skipped; use --with-ephemeral to copy them as ordinary keys");
-    say_some(context, plan.different, options.is_dry);
-    say_some(context, plan.unfit, options.is_dry);
-    if (!plan.unfit.empty() && !options.skips_unfit)
+    print_warnings(context, plan.different, options.is_dry_run);
+    print_warnings(context, plan.invalid, options.is_dry_run);
+    if (!plan.invalid.empty() && !options.skips_invalid)
         return context.fail(
             "nothing was written; use --skip-unfit to skip the keys that cannot be imported",
             exit_invalid);
@@ -70,7 +70,7 @@ std::optional<int> judge_plan(const Context& context, const ImportPlan& plan,
     return std::nullopt;
 }
 
-ForeignKeys read_foreign(const ImportOptions& options) {
+SourceKeys read_source_keys(const ImportOptions& options) {
     if (options.service == "consul") return read_consul_export(options.source);
     if (options.service == "etcd") return read_etcd_export(options.source);
     return read_zookeeper(options.source, '/' + options.from);
@@ -78,7 +78,7 @@ ForeignKeys read_foreign(const ImportOptions& options) {
 
 int import_keys(const Context& context, ImportOptions options) {
     const bool drops_first_slash = options.service != "consul";
-    options.from = tree_named(options.from, drops_first_slash);
+    options.from = normalise_tree_name(options.from, drops_first_slash);
     std::optional<Endpoint> consul;
     if (!options.consul_endpoint.empty()) {
         const auto endpoint =
@@ -91,9 +91,9 @@ int import_keys(const Context& context, ImportOptions options) {
     ImportWriter writer(context, options.note, consul);
     if (const auto failure = writer.check_consul_endpoint()) return context.fail(*failure);
 
-    auto found = read_foreign(options);
+    auto found = read_source_keys(options);
     if (!found) return context.fail(found.error().text);
-    const ImportRules rules{options.from, tree_named(options.to, true), drops_first_slash,
+    const ImportRules rules{options.from, normalise_tree_name(options.to, true), drops_first_slash,
                             consul.has_value(), options.copies_ephemeral};
     ImportPlan plan = plan_import(*std::move(found), rules);
     if (plan.found == 0 && !options.from.empty())
@@ -102,16 +102,16 @@ int import_keys(const Context& context, ImportOptions options) {
     if (options.service == "etcd" && !plan.keys.empty() && std::ranges::all_of(plan.keys, is_empty))
         context.say("all values are empty; check that the export was not created with --keys-only",
                     Tone::warning);
-    if (const auto failure = take_out_present(context, plan, rules)) return context.fail(*failure);
-    if (const auto code = judge_plan(context, plan, options)) return *code;
-    if (const auto failure = options.is_dry ? std::nullopt : writer.write(plan.keys)) {
+    if (const auto failure = compare_with_cluster(context, plan, rules)) return context.fail(*failure);
+    if (const auto code = validate_plan(context, plan, options)) return *code;
+    if (const auto failure = options.is_dry_run ? std::nullopt : writer.write(plan.keys)) {
         context.say("copied " + std::to_string(writer.written()) + " of " +
                     std::to_string(plan.keys.size()) +
                     " keys; fix the error, then run the same command again to resume");
         if (writer.written() > 0) return context.fail(describe(*failure), exit_in_doubt);
         return context.fail(*failure);
     }
-    print_imported(context, plan, options.is_dry);
+    print_imported(context, plan, options.is_dry_run);
     return exit_success;
 }
 
@@ -129,10 +129,10 @@ void add_import_of(CLI::App& group, Action& action, const char* service, const c
         ->type_name("URL");
     command->add_flag("--overwrite", options->overwrites,
                       "Replace existing keys that have a different value");
-    command->add_flag("--skip-unfit", options->skips_unfit, "Skip keys that cannot be imported");
+    command->add_flag("--skip-unfit", options->skips_invalid, "Skip keys that cannot be imported");
     command->add_flag("--with-ephemeral", options->copies_ephemeral,
                       "Also copy keys that belong to sessions or leases, as ordinary keys");
-    command->add_flag("--dry-run", options->is_dry,
+    command->add_flag("--dry-run", options->is_dry_run,
                       "Show what would be copied without writing anything");
     add_note_options(*command, options->note);
     command->callback([&action, options] {

@@ -20,7 +20,7 @@ std::optional<std::string> new_name_of(std::string_view name, const ImportRules&
 
 }  // namespace
 
-std::string why_not_imported(const std::string& name, const ImportedKey& key,
+std::string import_error(const std::string& name, const ImportedKey& key,
                              const ImportRules& rules) {
     if (name.empty()) return "the key name would be empty";
     if (name.size() > 400) return "the key name is longer than 400 bytes";
@@ -40,28 +40,28 @@ std::string why_not_imported(const std::string& name, const ImportedKey& key,
     // Only a transaction accepts every name, because a path with an unprintable character is
     // rejected.
     const bool is_ascii = std::ranges::all_of(name, [](unsigned char c) { return c < 0x80; });
-    const std::size_t most = has_odd_segment(name) || !is_ascii ? batched_bytes_max : 512U << 10U;
+    const std::size_t most = has_empty_or_dot_segment(name) || !is_ascii ? batched_bytes_max : 512U << 10U;
     return key.value.size() > most ? "the value is too large for the Consul API" : "";
 }
 
-std::string tree_named(std::string_view given, bool drops_first_slash) {
+std::string normalise_tree_name(std::string_view given, bool drops_first_slash) {
     if (drops_first_slash && given.starts_with('/')) given.remove_prefix(1);
     if (given.ends_with('/')) given.remove_suffix(1);
     return std::string(given);
 }
 
 bool needs_consul_api(const std::string& name, const ImportedKey& key) {
-    return key.flags != 0 || key.clears_flags || is_odd_name(name);
+    return key.flags != 0 || key.clears_flags || is_consul_only_name(name);
 }
 
-ImportPlan plan_import(std::vector<ForeignKey> found, const ImportRules& rules) {
+ImportPlan plan_import(std::vector<SourceKey> found, const ImportRules& rules) {
     ImportPlan plan;
-    for (ForeignKey& one : found) {
+    for (SourceKey& one : found) {
         const auto renamed = new_name_of(one.name, rules);
         if (!renamed) continue;
         ++plan.found;
         if (one.is_denied) {
-            plan.unfit.push_back(one.name + ": permission denied by the source");
+            plan.invalid.push_back(one.name + ": permission denied by the source");
             continue;
         }
         if (one.is_ephemeral && !rules.copies_ephemeral) {
@@ -72,10 +72,10 @@ ImportPlan plan_import(std::vector<ForeignKey> found, const ImportRules& rules) 
         // The empty root of the copied tree does not become a key.
         if (name.empty() && one.value.empty() && one.flags == 0) continue;
         ImportedKey key{std::move(one.value), one.flags};
-        std::string why = why_not_imported(name, key, rules);
+        std::string why = import_error(name, key, rules);
         if (why.empty() && !plan.keys.try_emplace(name, std::move(key)).second)
             why = "another key also maps to " + name;
-        if (!why.empty()) plan.unfit.push_back(one.name + ": " + why);
+        if (!why.empty()) plan.invalid.push_back(one.name + ": " + why);
     }
     return plan;
 }

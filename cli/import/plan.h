@@ -30,19 +30,19 @@ struct ImportPlan {
     ImportedKeys keys{};
     std::size_t found{};  // This counts the source's keys in the tree.
     std::vector<std::string> ephemeral{};  // These keys are skipped.
-    std::vector<std::string> unfit{};  // Each entry includes its reason.
-    std::size_t same{};  // This counts the keys that the cluster already has.
+    std::vector<std::string> invalid{};  // Each entry includes its reason.
+    std::size_t unchanged{};  // This counts the keys that the cluster already has.
     std::vector<std::string> different{};  // These keys exist with a different value.
 };
 
 // Removes a trailing slash, and also a leading one if `drops_first_slash` is set.
-std::string tree_named(std::string_view given, bool drops_first_slash);
+std::string normalise_tree_name(std::string_view given, bool drops_first_slash);
 
 // Returns an empty string if the key can be written.
-std::string why_not_imported(const std::string& name, const ImportedKey& key,
+std::string import_error(const std::string& name, const ImportedKey& key,
                              const ImportRules& rules);
 
-ImportPlan plan_import(std::vector<ForeignKey> found, const ImportRules& rules);
+ImportPlan plan_import(std::vector<SourceKey> found, const ImportRules& rules);
 
 // Gavel's own API supports neither flags nor empty path segments.
 bool needs_consul_api(const std::string& name, const ImportedKey& key);

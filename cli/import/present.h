@@ -10,7 +10,7 @@ namespace gavel::cli {
 
 // Compares the plan with the cluster's keys, and removes those that are unchanged or cannot be
 // replaced.
-std::optional<Failure> take_out_present(const Context& context, ImportPlan& plan,
+std::optional<Failure> compare_with_cluster(const Context& context, ImportPlan& plan,
                                         const ImportRules& rules);
 
 }  // namespace gavel::cli

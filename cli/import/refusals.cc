@@ -7,18 +7,18 @@
 
 namespace gavel::cli {
 
-Failure changed_meanwhile(const std::string& key) {
+Failure concurrent_change_failure(const std::string& key) {
     return {.status = 412,
             .code = "precondition-failed",
             .detail = key + " was modified during the import"};
 }
 
-Failure in_own_terms(Failure failure, const nlohmann::json& operations) {
+Failure translate_consul_error(Failure failure, const nlohmann::json& operations) {
     if (failure.status == 0 || failure.is_foreign || failure.leaves_doubt) return failure;
-    if (const auto answer = parse_json(failure.body); answer.contains("Errors")) {
-        const auto& first = answer.at("Errors").at(0);
+    if (const auto response = parse_json(failure.body); response.contains("Errors")) {
+        const auto& first = response.at("Errors").at(0);
         const std::string key = text_of(operations.at(first.value("OpIndex", 0U)).at("KV"), "Key");
-        if (text_of(first, "What") != "Permission denied") return changed_meanwhile(key);
+        if (text_of(first, "What") != "Permission denied") return concurrent_change_failure(key);
         return {.status = 403,
                 .code = "forbidden",
                 .detail = "read and write permission is required for " + key};

@@ -11,19 +11,19 @@
 // These functions read the keys of another service for `gavel import`.
 namespace gavel::cli {
 
-struct ForeignKey {
+struct SourceKey {
     std::string name{};  // This is the name in the source.
     std::string value{};
     std::uint64_t flags{};
     bool is_ephemeral{};  // The key belongs to a session or a lease.
     bool is_denied{};  // The source denied read access.
 };
-using ForeignKeys = Result<std::vector<ForeignKey>, Complaint>;
+using SourceKeys = Result<std::vector<SourceKey>, Complaint>;
 
 // Reads the output of `consul kv export` or of GET /v1/kv/?recurse.
-ForeignKeys read_consul_export(const std::string& path);
+SourceKeys read_consul_export(const std::string& path);
 // Reads the output of `etcdctl get --prefix "" -w json`.
-ForeignKeys read_etcd_export(const std::string& path);
+SourceKeys read_etcd_export(const std::string& path);
 
 struct ZooKeeperAddress {
     std::vector<Address> servers{};
@@ -34,6 +34,6 @@ Result<ZooKeeperAddress, Complaint> parse_zookeeper_address(const std::string& t
 
 // Reads the znode at `root` and all its descendants, except empty ones that only contain others. It
 // uses the first server in `address` that accepts a session. All paths are relative to the chroot.
-ForeignKeys read_zookeeper(const std::string& address, const std::string& root);
+SourceKeys read_zookeeper(const std::string& address, const std::string& root);
 
 }  // namespace gavel::cli

@@ -12,26 +12,26 @@
 namespace gavel::cli {
 
 ImportWriter::ImportWriter(const Context& context, Note note, const std::optional<Endpoint>& consul)
-    : context_(context), note_(std::move(note)), own_(context.endpoints) {
+    : context_(context), note_(std::move(note)), native_(context.endpoints) {
     if (consul) consul_.emplace(std::vector{*consul});
 }
 
 // This runs before anything is written, because the old Consul may still listen at that address.
 std::optional<Failure> ImportWriter::check_consul_endpoint() {
     if (!consul_) return std::nullopt;
-    const auto refuse = [this](const std::string& why) {
+    const auto wrong_endpoint = [this](const std::string& why) {
         return Failure{.code = "wrong-endpoint", .detail = consul_->present().url() + ' ' + why};
     };
     const auto greeting = call_consul({.target = "/"});
     if (!greeting) return greeting.error();
     if (greeting->body != "Consul Agent")
-        return refuse("is not the --consul-listen address of a Gavel member");
+        return wrong_endpoint("is not the --consul-listen address of a Gavel member");
 
     // Within one cluster, the revisions of successive reads never decrease.
     std::uint64_t latest = 0;
     for (const bool by_consul : {false, true, false}) {
         const auto read = by_consul ? call_consul({.target = "/v1/session/node/-"})
-                                    : own_.call({.target = "/v1/config?keys_only=true&limit=1"});
+                                    : native_.call({.target = "/v1/config?keys_only=true&limit=1"});
         if (!read) return read.error();
         const std::uint64_t revision =
             std::strtoull(std::string(read->header("gavel-revision")).c_str(), nullptr, 10);
@@ -43,7 +43,7 @@ std::optional<Failure> ImportWriter::check_consul_endpoint() {
                                "privileges of the Unix socket do not apply there"};
         }
         if (revision < std::exchange(latest, revision))
-            return refuse("belongs to a different cluster");
+            return wrong_endpoint("belongs to a different cluster");
     }
     return std::nullopt;
 }
@@ -53,19 +53,19 @@ std::optional<Failure> ImportWriter::check_consul_endpoint() {
 Result<HttpResponse, Failure> ImportWriter::call_consul(const Call& call,
                                                         const nlohmann::json& operations) {
     for (const auto end = std::chrono::steady_clock::now() + call.patience;;) {
-        auto answer = consul_.value().call(call);
-        if (answer) return answer;
-        Failure failure = in_own_terms(answer.error(), operations);
+        auto response = consul_.value().call(call);
+        if (response) return response;
+        Failure failure = translate_consul_error(response.error(), operations);
         if (failure.status == 0 || !failure.retryable || std::chrono::steady_clock::now() >= end)
             return failure;
         std::this_thread::sleep_for(std::chrono::milliseconds(200));
     }
 }
 
-std::optional<Failure> ImportWriter::learn_schemas() {
-    const auto answer = call_json(own_, {.target = "/v1/schemas"});
-    if (!answer) return answer.error();
-    for (const auto& schema : answer->value("schemas", nlohmann::json::array()))
+std::optional<Failure> ImportWriter::load_schemas() {
+    const auto response = call_json(native_, {.target = "/v1/schemas"});
+    if (!response) return response.error();
+    for (const auto& schema : response->value("schemas", nlohmann::json::array()))
         prefixes_with_schemas_.push_back(text_of(schema, "prefix"));
     return std::nullopt;
 }
@@ -81,14 +81,14 @@ std::string ImportWriter::type_of(const std::string& name, const std::string& va
 std::optional<Failure> ImportWriter::write(const ImportedKeys& keys) {
     constexpr std::size_t operations_max = 64;
     constexpr std::size_t operation_bytes = 100;
-    if (auto failure = learn_schemas()) return failure;
+    if (auto failure = load_schemas()) return failure;
     for (const auto& [name, key] : keys) {
         if (key.value.size() > batched_bytes_max) {
-            if (auto failure = write_alone(name, key)) return failure;
+            if (auto failure = write_unbatched(name, key)) return failure;
             continue;
         }
         const bool by_consul = needs_consul_api(name, key);
-        Batch& batch = by_consul ? consul_batch_ : own_batch_;
+        Batch& batch = by_consul ? consul_batch_ : native_batch_;
         const std::size_t bytes = key.value.size() + 4 * name.size() + operation_bytes;
         if (batch.operations.size() == operations_max || batch.bytes + bytes > batched_bytes_max) {
             if (auto failure = send(batch)) return failure;
@@ -111,11 +111,11 @@ std::optional<Failure> ImportWriter::write(const ImportedKeys& keys) {
                                           {"content_type", type_of(name, key.value)}}}});
         }
     }
-    if (auto failure = send(own_batch_)) return failure;
+    if (auto failure = send(native_batch_)) return failure;
     return send(consul_batch_);
 }
 
-std::optional<Failure> ImportWriter::write_alone(const std::string& name, const ImportedKey& key) {
+std::optional<Failure> ImportWriter::write_unbatched(const std::string& name, const ImportedKey& key) {
     const bool by_consul = needs_consul_api(name, key);
     Call call{.method = "PUT",
               .target = (by_consul ? "/v1/kv/" : "/v1/config/") + percent_encode(name),
@@ -129,13 +129,13 @@ std::optional<Failure> ImportWriter::write_alone(const std::string& name, const 
     } else {
         call.headers.emplace_back("If-Match", '"' + replaced + '"');
     }
-    const auto answer = send(std::move(call), by_consul, {});
-    if (!answer) {
-        Failure failure = answer.error();
+    const auto response = send(std::move(call), by_consul, {});
+    if (!response) {
+        Failure failure = response.error();
         failure.detail = name + ": " + failure.detail;
         return failure;
     }
-    if (*answer == false) return changed_meanwhile(name);
+    if (*response == false) return concurrent_change_failure(name);
     ++written_;
     return std::nullopt;
 }
@@ -152,10 +152,10 @@ std::optional<Failure> ImportWriter::send(Batch& batch) {
                     : Call{.method = "POST",
                            .target = "/v1/transactions",
                            .body = nlohmann::json{{"if", conditions}, {"then", operations}}.dump()};
-    const auto answer = send(std::move(call), by_consul, operations);
-    if (!answer) return answer.error();
-    if (answer->contains("failed"))
-        return changed_meanwhile(text_of(conditions.at(answer->value("failed", 0U)), "key"));
+    const auto response = send(std::move(call), by_consul, operations);
+    if (!response) return response.error();
+    if (response->contains("failed"))
+        return concurrent_change_failure(text_of(conditions.at(response->value("failed", 0U)), "key"));
     written_ += operations.size();
     return std::nullopt;
 }
@@ -164,9 +164,9 @@ Result<nlohmann::json, Failure> ImportWriter::send(Call call, bool by_consul,
                                                    const nlohmann::json& operations) {
     call.needs_key = !by_consul;
     add_note(call, context_, note_);
-    const auto answer = by_consul ? call_consul(call, operations) : own_.call(call);
-    if (!answer) return answer.error();
-    return {boost::system::in_place_value, parse_json(answer->body)};
+    const auto response = by_consul ? call_consul(call, operations) : native_.call(call);
+    if (!response) return response.error();
+    return {boost::system::in_place_value, parse_json(response->body)};
 }
 
 }  // namespace gavel::cli

@@ -27,21 +27,21 @@ private:
         std::size_t bytes{};
     };
 
-    std::optional<Failure> write_alone(const std::string& name, const ImportedKey& key);
+    std::optional<Failure> write_unbatched(const std::string& name, const ImportedKey& key);
     std::optional<Failure> send(Batch& batch);
     Result<nlohmann::json, Failure> send(Call call, bool by_consul,
                                          const nlohmann::json& operations);
     Result<HttpResponse, Failure> call_consul(const Call& call,
                                               const nlohmann::json& operations = {});
-    std::optional<Failure> learn_schemas();
+    std::optional<Failure> load_schemas();
     std::string type_of(const std::string& name, const std::string& value) const;
 
     const Context& context_;
     const Note note_;
     std::vector<std::string> prefixes_with_schemas_;
-    Client own_;
+    Client native_;
     std::optional<Client> consul_;
-    Batch own_batch_;
+    Batch native_batch_;
     Batch consul_batch_;
     std::size_t written_{};
 };

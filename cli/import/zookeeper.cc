@@ -23,8 +23,8 @@ public:
     explicit ZooMessage(std::string bytes) : bytes_(std::move(bytes)) {}
 
     std::string take(std::size_t size) {
-        is_whole_ = is_whole_ && size <= bytes_.size() - at_;
-        return is_whole_ ? bytes_.substr(std::exchange(at_, at_ + size), size) : "";
+        is_complete_ = is_complete_ && size <= bytes_.size() - at_;
+        return is_complete_ ? bytes_.substr(std::exchange(at_, at_ + size), size) : "";
     }
     std::int32_t int32() {
         std::uint32_t number = 0;
@@ -33,12 +33,12 @@ public:
     }
     // A length of -1 means null.
     std::string text() { return take(static_cast<std::size_t>(std::max(int32(), 0))); }
-    bool is_whole() const { return is_whole_; }
+    bool is_complete() const { return is_complete_; }
 
 private:
     std::string bytes_;
     std::size_t at_{};
-    bool is_whole_ = true;
+    bool is_complete_ = true;
 };
 
 class ZooSession {
@@ -50,7 +50,7 @@ public:
         const auto dialling =
             net::dial(io_, {.addresses = {address}}, [this](net::DialResult dialled) {
                 dialled ? void(socket_ = std::move(dialled->socket))
-                        : void(trouble_ = dialled.error().why);
+                        : void(failure_ = dialled.error().why);
             });
         io_.run();
         std::string hello(12, '\0');  // These are the protocol version and the last seen zxid.
@@ -64,35 +64,35 @@ public:
     static constexpr std::size_t get_data = 4;
     static constexpr std::size_t get_children = 8;
     static constexpr std::int32_t no_node = -101;
-    static constexpr std::int32_t no_right = -102;
+    static constexpr std::int32_t no_auth = -102;
 
     // Returns ZooKeeper's error code, which is 0 on success, and the rest of the response.
-    std::pair<std::int32_t, ZooMessage> ask(std::size_t operation, const std::string& relative) {
+    std::pair<std::int32_t, ZooMessage> request(std::size_t operation, const std::string& relative) {
         const std::string path = relative == "/" && !chroot_.empty() ? chroot_ : chroot_ + relative;
-        std::string request;
+        std::string message;
         for (const std::size_t number : {++requests_, operation, path.size()})
-            append_int32(request, number);
+            append_int32(message, number);
         // The last byte means that no watch is set.
-        ZooMessage answer = exchange(request + path + '\0');
-        answer.take(12);
-        const std::int32_t error = answer.int32();
-        if (error != 0 && error != no_node && error != no_right)
+        ZooMessage response = exchange(message + path + '\0');
+        response.take(12);
+        const std::int32_t error = response.int32();
+        if (error != 0 && error != no_node && error != no_auth)
             fail("error " + std::to_string(error) + " while reading " + path);
-        return {error, std::move(answer)};
+        return {error, std::move(response)};
     }
 
     void fail(std::string why) {
-        if (trouble_.empty()) trouble_ = std::move(why);
+        if (failure_.empty()) failure_ = std::move(why);
     }
-    const std::string& trouble() const { return trouble_; }
+    const std::string& failure() const { return failure_; }
 
 private:
     static constexpr std::int32_t message_bytes_max = 64 << 20;
 
-    ZooMessage exchange(const std::string& request) {
+    ZooMessage exchange(const std::string& message) {
         std::string bytes;
-        append_int32(bytes, request.size());
-        bytes += request;
+        append_int32(bytes, message.size());
+        bytes += message;
         await([&](auto done) {
             boost::asio::async_write(socket_, boost::asio::buffer(bytes), done);
         });
@@ -101,17 +101,17 @@ private:
             await([&](auto done) {
                 boost::asio::async_read(socket_, boost::asio::buffer(bytes), done);
             });
-            return ZooMessage(trouble_.empty() ? bytes : "");
+            return ZooMessage(failure_.empty() ? bytes : "");
         };
         const std::int32_t size = receive(4).int32();
         if (size < 0 || size > message_bytes_max)
             fail("the server does not use the ZooKeeper protocol");
-        return receive(trouble_.empty() ? size : 0);
+        return receive(failure_.empty() ? size : 0);
     }
 
     template <class Begin>
     void await(Begin begin) {
-        if (!trouble_.empty()) return;
+        if (!failure_.empty()) return;
         std::optional<boost::system::error_code> outcome;
         begin([&outcome](boost::system::error_code error, std::size_t) { outcome = error; });
         io_.restart();
@@ -127,47 +127,47 @@ private:
     boost::asio::io_context io_{1};
     boost::asio::ip::tcp::socket socket_{io_};
     std::size_t requests_{};
-    std::string trouble_;
+    std::string failure_;
 };
 
 // Adds the znode to `keys`, and returns the paths of its children.
 std::vector<std::string> read_znode(ZooSession& session, const std::string& path,
-                                    std::vector<ForeignKey>& keys) {
-    auto [error, data] = session.ask(ZooSession::get_data, path);
-    if (error == ZooSession::no_right) keys.push_back({.name = path, .is_denied = true});
+                                    std::vector<SourceKey>& keys) {
+    auto [error, data] = session.request(ZooSession::get_data, path);
+    if (error == ZooSession::no_auth) keys.push_back({.name = path, .is_denied = true});
     if (error != 0) return {};
-    ForeignKey key{.name = path, .value = data.text()};
+    SourceKey key{.name = path, .value = data.text()};
     data.take(44);  // This skips zxids, times and versions.
     key.is_ephemeral = data.take(8) != std::string(8, '\0');
     data.take(4);
     const bool has_children = data.int32() > 0;
-    if (!data.is_whole()) session.fail("the response is truncated");
+    if (!data.is_complete()) session.fail("the response is truncated");
     if (!key.value.empty() || (!has_children && path != "/")) keys.push_back(std::move(key));
 
     std::vector<std::string> children;
     if (!has_children) return children;
-    auto [gone, listed] = session.ask(ZooSession::get_children, path);
-    if (gone == ZooSession::no_right) keys.push_back({.name = path + "/*", .is_denied = true});
-    if (gone != 0) return children;
-    for (std::int32_t left = listed.int32(); left > 0 && listed.is_whole(); --left)
+    auto [list_error, listed] = session.request(ZooSession::get_children, path);
+    if (list_error == ZooSession::no_auth) keys.push_back({.name = path + "/*", .is_denied = true});
+    if (list_error != 0) return children;
+    for (std::int32_t left = listed.int32(); left > 0 && listed.is_complete(); --left)
         children.push_back((path == "/" ? path : path + '/') + listed.text());
-    if (!listed.is_whole()) session.fail("the response is truncated");
+    if (!listed.is_complete()) session.fail("the response is truncated");
     return children;
 }
 
-ForeignKeys read_tree(ZooSession& session, const std::string& chroot, const std::string& root) {
-    if (!chroot.empty() && session.ask(ZooSession::get_data, "/").first == ZooSession::no_node)
+SourceKeys read_tree(ZooSession& session, const std::string& chroot, const std::string& root) {
+    if (!chroot.empty() && session.request(ZooSession::get_data, "/").first == ZooSession::no_node)
         session.fail("the chroot " + chroot + " does not exist");
-    std::vector<ForeignKey> keys;
+    std::vector<SourceKey> keys;
     std::vector<std::string> paths{root};
-    while (!paths.empty() && session.trouble().empty()) {
+    while (!paths.empty() && session.failure().empty()) {
         const std::string path = std::move(paths.back());
         paths.pop_back();
         for (std::string& child : read_znode(session, path, keys)) {
             if (chroot + child != "/zookeeper") paths.push_back(std::move(child));
         }
     }
-    if (!session.trouble().empty()) return Complaint{session.trouble()};
+    if (!session.failure().empty()) return Complaint{session.failure()};
     return keys;
 }
 
@@ -196,7 +196,7 @@ Result<ZooKeeperAddress, Complaint> parse_zookeeper_address(const std::string& t
     return address;
 }
 
-ForeignKeys read_zookeeper(const std::string& address, const std::string& root) {
+SourceKeys read_zookeeper(const std::string& address, const std::string& root) {
     const auto parsed = parse_zookeeper_address(address);
     if (!parsed) return parsed.error();
     std::string errors;
@@ -204,8 +204,8 @@ ForeignKeys read_zookeeper(const std::string& address, const std::string& root) 
         const std::string subject = "ZooKeeper at " + to_string(server) + ": ";
         ZooSession session(parsed->chroot);
         session.open(server);
-        if (!session.trouble().empty()) {
-            errors += (errors.empty() ? "" : "; ") + subject + session.trouble();
+        if (!session.failure().empty()) {
+            errors += (errors.empty() ? "" : "; ") + subject + session.failure();
             continue;
         }
         auto keys = read_tree(session, parsed->chroot, root);

@@ -13,13 +13,13 @@ namespace gavel::cli {
 
 namespace {
 
-Call read_until(std::string target, std::chrono::milliseconds each,
+Call read_until(std::string target, std::chrono::milliseconds per_member,
                 std::chrono::steady_clock::time_point deadline) {
     using std::chrono::milliseconds;
     const auto left = std::chrono::ceil<milliseconds>(deadline - std::chrono::steady_clock::now());
     return {.target = std::move(target),
-            .attempt_limit = std::clamp(left, milliseconds{1}, each),
-            .patience = left};
+            .attempt_limit = std::clamp(left, milliseconds{1}, per_member),
+            .limits = left};
 }
 
 std::uint64_t revision_in(const nlohmann::json& document, const char* member) {
@@ -29,53 +29,53 @@ std::uint64_t revision_in(const nlohmann::json& document, const char* member) {
 
 }  // namespace
 
-BreakLookout::BreakLookout(std::string lock, std::string session, std::uint64_t token)
+BreakDetector::BreakDetector(std::string lock, std::string session, std::uint64_t token)
     : lock_(std::move(lock)), session_(std::move(session)), token_(token), since_(token) {}
 
-BreakLookout::Sight BreakLookout::look(Client& client, Patience patience) {
-    if (is_broken_) return Sight::a_break;
-    const auto deadline = std::chrono::steady_clock::now() + patience.all;
+BreakDetector::Status BreakDetector::check(Client& client, TimeLimits limits) {
+    if (is_broken_) return Status::broken;
+    const auto deadline = std::chrono::steady_clock::now() + limits.total;
     // The events alone would suffice, but a lock that thousands of sessions share has too many.
     const std::string target = "/v1/locks/" + percent_encode(lock_) +
                                "?token=" + std::to_string(token_) +
                                "&session=" + percent_encode(session_);
-    const auto hold = call_json(client, read_until(target, patience.each, deadline));
+    const auto hold = call_json(client, read_until(target, limits.per_member, deadline));
     if (hold) {
         since_ = std::max(since_, revision_in(*hold, "revision"));
-        return Sight::no_break;
+        return Status::intact;
     }
-    return hold.error().code == "stale-token" ? read_events(client, patience.each, deadline)
-                                              : Sight::none;
+    return hold.error().code == "stale-token" ? read_events(client, limits.per_member, deadline)
+                                              : Status::unknown;
 }
 
-BreakLookout::Sight BreakLookout::read_events(Client& client, std::chrono::milliseconds each,
+BreakDetector::Status BreakDetector::read_events(Client& client, std::chrono::milliseconds per_member,
                                               Deadline deadline) {
-    const auto is_the_break = [this](const nlohmann::json& event) {
+    const auto is_break_event = [this](const nlohmann::json& event) {
         return text_of(event, "change") == "broken" && text_of(event, "lock") == lock_ &&
                text_of(event, "session") == session_;
     };
     const std::string target = "/v1/watch?wait=0s&locks=" + percent_encode(lock_) + "&since=";
     while (std::chrono::steady_clock::now() < deadline) {
         const auto page =
-            call_json(client, read_until(target + std::to_string(since_), each, deadline));
+            call_json(client, read_until(target + std::to_string(since_), per_member, deadline));
         // The session no longer holds the lock, and is not allowed to read why.
         is_broken_ = !page && page.error().code == "forbidden";
-        if (is_broken_) return Sight::a_break;
+        if (is_broken_) return Status::broken;
         // If the history has dropped the oldest events, the remaining ones may still show the
         // break.
         const auto next = page ? revision_in(*page, "since")
                                : revision_in(parse_json(page.error().body), "oldest_revision");
-        const bool moves_on = next > since_;
+        const bool has_advanced = next > since_;
         since_ = std::max(since_, next);
         if (page) {
             const auto events = page->contains("events") ? page->at("events") : nlohmann::json();
-            is_broken_ = std::any_of(events.begin(), events.end(), is_the_break);
-            if (is_broken_) return Sight::a_break;
-            if (events.empty()) return Sight::no_break;
+            is_broken_ = std::any_of(events.begin(), events.end(), is_break_event);
+            if (is_broken_) return Status::broken;
+            if (events.empty()) return Status::intact;
         }
-        if (!moves_on) break;
+        if (!has_advanced) break;
     }
-    return Sight::none;
+    return Status::unknown;
 }
 
 }  // namespace gavel::cli

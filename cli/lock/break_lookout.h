@@ -12,25 +12,25 @@ namespace gavel::cli {
 // session no longer holds it, because the session may have released it or expired. A forced release
 // can go unreported if the history drops it, or if the command acquires the lock again, before the
 // next check. `gavel lock` owns the detector, and one thread uses it at a time.
-class BreakLookout {
+class BreakDetector {
 public:
-    BreakLookout(std::string lock, std::string session, std::uint64_t token);
+    BreakDetector(std::string lock, std::string session, std::uint64_t token);
 
     // `unknown` means that no member responded in time.
-    enum class Sight { no_break, a_break, none };
+    enum class Status { intact, broken, unknown };
 
-    struct Patience {
-        std::chrono::milliseconds each{};  // This limits the attempt at one member.
-        std::chrono::milliseconds all{};
+    struct TimeLimits {
+        std::chrono::milliseconds per_member{};  // This limits the attempt at one member.
+        std::chrono::milliseconds total{};
     };
 
     // The next check continues at the revision where this one stopped.
-    Sight look(Client& client, Patience patience);
+    Status check(Client& client, TimeLimits limits);
 
 private:
     using Deadline = std::chrono::steady_clock::time_point;
 
-    Sight read_events(Client& client, std::chrono::milliseconds each, Deadline deadline);
+    Status read_events(Client& client, std::chrono::milliseconds per_member, Deadline deadline);
 
     std::string lock_;
     std::string session_;

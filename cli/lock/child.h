@@ -80,7 +80,7 @@ private:
     bool stopped_ = false;
     int stop_signal_ = 0;
     pid_t witness_ = -1;
-    GroupCensus others_{pid_};
+    ProcessGroupMonitor others_{pid_};
     std::optional<int> exit_code_{};
 };
 

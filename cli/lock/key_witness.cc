@@ -9,55 +9,55 @@
 namespace gavel::cli {
 namespace {
 
-constexpr int saw_an_interrupt = 1;
-constexpr int announcement = SIGURG;  // Other programs ignore this signal.
+constexpr int exit_saw_interrupt = 1;
+constexpr int forwarding_signal = SIGURG;  // Other programs ignore this signal.
 
 // Runs after fork() in a program with threads, so it allocates nothing. The request to exit is a
 // real-time signal, because that is delivered after a pending SIGINT.
-[[noreturn]] void bear_witness(pid_t parent, const sigset_t& all) {
+[[noreturn]] void run_interrupt_detector(pid_t parent, const sigset_t& all) {
     ::prctl(PR_SET_NAME, "key-witness");
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     ::closefrom(0);
     bool was_typed = false;
     pid_t interrupter = -1;
-    pid_t announcer = -2;
+    pid_t forwarder = -2;
     for (siginfo_t info{}; ::getppid() == parent && ::sigwaitinfo(&all, &info) != SIGRTMIN;) {
         if (info.si_signo == SIGINT) interrupter = info.si_pid;
-        if (info.si_signo == announcement) announcer = info.si_pid;
-        was_typed = was_typed || interrupter == announcer ||
+        if (info.si_signo == forwarding_signal) forwarder = info.si_pid;
+        was_typed = was_typed || interrupter == forwarder ||
                     (info.si_signo == SIGINT && info.si_code == SI_KERNEL);
     }
-    ::_exit(was_typed ? saw_an_interrupt : 0);
+    ::_exit(was_typed ? exit_saw_interrupt : 0);
 }
 
 }  // namespace
 
-pid_t place_witness(pid_t group) {
+pid_t start_interrupt_detector(pid_t group) {
     sigset_t all;
     sigset_t before;
     sigfillset(&all);
     ::pthread_sigmask(SIG_SETMASK, &all, &before);
     const pid_t parent = ::getpid();
-    const pid_t witness = ::fork();
-    if (witness == 0) bear_witness(parent, all);
-    if (witness > 0) ::setpgid(witness, group);
+    const pid_t detector = ::fork();
+    if (detector == 0) run_interrupt_detector(parent, all);
+    if (detector > 0) ::setpgid(detector, group);
     ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
-    return witness;
+    return detector;
 }
 
-bool hear_witness(pid_t witness) {
-    if (witness <= 0) return false;
-    ::kill(witness, SIGRTMIN);
+bool stop_interrupt_detector(pid_t detector) {
+    if (detector <= 0) return false;
+    ::kill(detector, SIGRTMIN);
     // The detector exits inside the group, so that the kernel wakes any stopped process left there.
     int status = 0;
     do {
-        ::kill(witness, SIGCONT);
-    } while (::waitpid(witness, &status, WUNTRACED) == witness && WIFSTOPPED(status));
-    return WIFEXITED(status) && WEXITSTATUS(status) == saw_an_interrupt;
+        ::kill(detector, SIGCONT);
+    } while (::waitpid(detector, &status, WUNTRACED) == detector && WIFSTOPPED(status));
+    return WIFEXITED(status) && WEXITSTATUS(status) == exit_saw_interrupt;
 }
 
-void pass_key_on() {
-    ::kill(0, announcement);
+void forward_interrupt() {
+    ::kill(0, forwarding_signal);
     ::kill(0, SIGINT);
 }
 

@@ -8,11 +8,11 @@
 namespace gavel::cli {
 
 // Returns the detector's PID, or -1 if no process can be created.
-pid_t place_witness(pid_t group);
+pid_t start_interrupt_detector(pid_t group);
 // Stops the detector, and returns whether the group received ^C.
-bool hear_witness(pid_t witness);
+bool stop_interrupt_detector(pid_t detector);
 // Sends SIGINT to this process's group, so that the detector of an enclosing `gavel` counts it as
 // ^C.
-void pass_key_on();
+void forward_interrupt();
 
 }  // namespace gavel::cli

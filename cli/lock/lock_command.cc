@@ -81,7 +81,7 @@ bool is_not_the_owners(const Failure& failure) {
 
 class LockRun {
 public:
-    LockRun(const Context& context, const LockOptions& options, Messages& messages,
+    LockRun(const Context& context, const LockOptions& options, MessageQueue& messages,
             std::string& complaint)
         : context_(context),
           options_(options),
@@ -323,31 +323,31 @@ private:
         // A refusal may also follow a release by the command itself, a first try whose answer was
         // lost, or a lapse after the command's end. Members that are silent are not asked again.
         const auto sight =
-            done ? lookout_->look(client, {.each = tidy_attempt_limit, .all = tidy_patience})
-                 : BreakLookout::Sight::none;
+            done ? lookout_->check(client, {.per_member = tidy_attempt_limit, .total = tidy_patience})
+                 : BreakDetector::Status::unknown;
         // An owner is never forbidden to release what it still holds.
-        if (sight == BreakLookout::Sight::none && released.error().code == "forbidden" &&
+        if (sight == BreakDetector::Status::unknown && released.error().code == "forbidden" &&
             !is_anothers)
             return true;
         const bool is_turned_away = is_anothers || (!ended && ended.error().status == 401);
-        if (sight == BreakLookout::Sight::none && !was_over)
+        if (sight == BreakDetector::Status::unknown && !was_over)
             messages_.say(
                 "cannot determine whether " + options_.name + " was broken: " +
                     (is_turned_away ? "the access token is no longer valid for this session"
                                     : "no member responded in time"),
                 Tone::bad);
-        return sight == BreakLookout::Sight::a_break;
+        return sight == BreakDetector::Status::broken;
     }
 
     const Context& context_;
     const LockOptions& options_;
-    Messages& messages_;
+    MessageQueue& messages_;
     std::string& complaint_;
     SignalQueue waiting_signals_{SIGINT, SIGTERM, SIGHUP, SIGQUIT};
     Client client_;
     std::optional<Clock::time_point> deadline_{};
     std::string session_{};
-    std::optional<BreakLookout> lookout_{};  // Once the command is to run.
+    std::optional<BreakDetector> lookout_{};  // Once the command is to run.
     std::optional<SessionKeeper> keeper_{};
 };
 
@@ -356,7 +356,7 @@ private:
 int run_under_lock(const Context& context, const LockOptions& options) {
     // Standard error may be slow. By then the session has ended, and signals act again.
     std::string complaint;
-    Messages messages(context);
+    MessageQueue messages(context);
     const int code = LockRun(context, options, messages, complaint).run();
     if (!complaint.empty()) messages.say(complaint, Tone::bad);
     messages.finish();

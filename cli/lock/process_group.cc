@@ -25,27 +25,27 @@ std::istringstream status_of(pid_t process) {
 }
 
 // Describes a process in relation to a group. A zombie has not been reaped yet; a gone one has.
-enum class Standing { gone, foreign, dead, stopped, running };
+enum class ProcessState { gone, other_group, zombie, stopped, running };
 
-Standing standing_of(pid_t process, pid_t group) {
+ProcessState process_state_of(pid_t process, pid_t group) {
     auto fields = status_of(process);
     char state = 'X';
     pid_t parent = 0;
     pid_t found = 0;
-    if (!(fields >> state >> parent >> found) || state == 'X' || found < 0) return Standing::gone;
-    if (found != group) return Standing::foreign;
-    std::string passed_over;
-    for (int i = 0; i < 14; ++i) fields >> passed_over;
+    if (!(fields >> state >> parent >> found) || state == 'X' || found < 0) return ProcessState::gone;
+    if (found != group) return ProcessState::other_group;
+    std::string skipped;
+    for (int i = 0; i < 14; ++i) fields >> skipped;
     int threads = 0;
     fields >> threads;
     // If only the main thread has exited, the process shows as a zombie while its other threads
     // run.
-    if (state == 'Z' && threads <= 1) return Standing::dead;
-    return state == 'T' ? Standing::stopped : Standing::running;
+    if (state == 'Z' && threads <= 1) return ProcessState::zombie;
+    return state == 'T' ? ProcessState::stopped : ProcessState::running;
 }
 
-bool lives(Standing standing) {
-    return standing == Standing::stopped || standing == Standing::running;
+bool is_alive_state(ProcessState process_state) {
+    return process_state == ProcessState::stopped || process_state == ProcessState::running;
 }
 
 // Returns nothing if the processes cannot be listed.
@@ -75,40 +75,40 @@ bool is_or_descends_from(pid_t process, pid_t ancestor) {
 bool has_a_stopped_process(pid_t group) {
     const auto processes = all_processes();
     return processes && std::any_of(processes->begin(), processes->end(), [group](pid_t process) {
-               return standing_of(process, group) == Standing::stopped;
+               return process_state_of(process, group) == ProcessState::stopped;
            });
 }
 
-bool GroupCensus::may_live() {
+bool ProcessGroupMonitor::may_be_alive() {
     if (::kill(-group_, 0) != 0) return errno == EPERM;
     // kill() also counts zombies, and the init process of many containers never reaps them.
     for (int search = 0; search < 2; ++search) {
-        if (living_ > 0 && lives(standing_of(living_, group_))) return true;
-        if (finds_the_dead_alone()) return false;
+        if (alive_ > 0 && is_alive_state(process_state_of(alive_, group_))) return true;
+        if (has_only_zombies()) return false;
     }
     return true;
 }
 
 // A process that forks and exits during the scan leaves a child that is not on the list. The scan
 // is therefore conclusive only if all exited processes had exited before it began.
-bool GroupCensus::finds_the_dead_alone() {
-    living_ = 0;
+bool ProcessGroupMonitor::has_only_zombies() {
+    alive_ = 0;
     std::set<pid_t> settled;
-    bool is_calm = true;
-    bool has_dead = false;
+    bool is_conclusive = true;
+    bool has_zombie = false;
     for (const pid_t process : all_processes().value_or(std::vector<pid_t>{})) {
-        const Standing standing = standing_of(process, group_);
-        if (lives(standing)) {
-            living_ = process;
+        const ProcessState process_state = process_state_of(process, group_);
+        if (is_alive_state(process_state)) {
+            alive_ = process;
             settled_.clear();
             return false;
         }
-        is_calm = is_calm && (standing == Standing::foreign || settled_.contains(process));
-        has_dead = has_dead || standing == Standing::dead;
+        is_conclusive = is_conclusive && (process_state == ProcessState::other_group || settled_.contains(process));
+        has_zombie = has_zombie || process_state == ProcessState::zombie;
         settled.insert(process);
     }
     settled_ = std::move(settled);
-    return is_calm && has_dead;
+    return is_conclusive && has_zombie;
 }
 
 }  // namespace gavel::cli

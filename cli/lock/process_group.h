@@ -13,18 +13,18 @@ bool has_a_stopped_process(pid_t group);
 // Detects when the last process of a group has exited. It sends the group no signal, because
 // SIGSTOP and SIGCONT can leave a forking process stopped, or make the kernel send SIGHUP to the
 // group. Child owns it and uses it on its own thread.
-class GroupCensus {
+class ProcessGroupMonitor {
 public:
-    explicit GroupCensus(pid_t group) : group_(group) {}
+    explicit ProcessGroupMonitor(pid_t group) : group_(group) {}
 
     // Also returns true if the answer is not known yet, so the caller should ask again later.
-    bool may_live();
+    bool may_be_alive();
 
 private:
-    bool finds_the_dead_alone();
+    bool has_only_zombies();
 
     pid_t group_;
-    pid_t living_ = 0;  // This process was alive at the last scan.
+    pid_t alive_ = 0;  // This process was alive at the last scan.
     // An earlier scan found these processes exited or in another group.
     std::set<pid_t> settled_{};
 };

@@ -19,8 +19,8 @@ using std::chrono::milliseconds;
 
 constexpr milliseconds look_interval{5000};
 // No less than a keep-alive gets: where those are confirmed, looks are answered.
-constexpr BreakLookout::Patience look_patience{.each = milliseconds{3000},
-                                               .all = milliseconds{15'000}};
+constexpr BreakDetector::TimeLimits look_patience{.per_member = milliseconds{3000},
+                                               .total = milliseconds{15'000}};
 
 void raise_event(int fd) { ::eventfd_write(fd, 1); }
 
@@ -82,15 +82,15 @@ void SessionKeeper::run() {
     }
 }
 
-void SessionKeeper::look_out_with(BreakLookout& lookout) {
+void SessionKeeper::look_out_with(BreakDetector& lookout) {
     looker_ = start_deaf([this, &lookout] { look_out(lookout); });
 }
 
-void SessionKeeper::look_out(BreakLookout& lookout) {
+void SessionKeeper::look_out(BreakDetector& lookout) {
     Client client(client_.endpoints(), stop_fd_);
     do {
         if (!client.pause(look_interval)) return;
-    } while (lookout.look(client, look_patience) != BreakLookout::Sight::a_break);
+    } while (lookout.check(client, look_patience) != BreakDetector::Status::broken);
     const std::lock_guard lock(mutex_);
     lease_.broken = true;
     raise_event(news_fd_);

@@ -28,7 +28,7 @@ public:
     // Keep-alives may be hours apart, and a session with further locks outlives a break. The looks
     // have a thread and a client of their own, so that they cannot hold up or misdirect a
     // keep-alive. The lookout is that thread's until this object is no more.
-    void look_out_with(BreakLookout& lookout);
+    void look_out_with(BreakDetector& lookout);
 
     Lease lease() const;
     // Why the last keep-alive failed; empty when it did not.
@@ -41,7 +41,7 @@ private:
     void run();
     // One keep-alive; when to send the next.
     BootClock::time_point keep_alive();
-    void look_out(BreakLookout& lookout);
+    void look_out(BreakDetector& lookout);
 
     const std::string session_;
     const int stop_fd_;

@@ -102,7 +102,7 @@ void note_interrupt_of_child() {
 void die_if_interrupted(int exit_code) {
     if (exit_code != exit_by_signal(SIGINT)) return;
     if (last_interrupt == Interrupt::typed) ::raise(SIGINT);
-    if (last_interrupt == Interrupt::typed_at_child) pass_key_on();
+    if (last_interrupt == Interrupt::typed_at_child) forward_interrupt();
 }
 
 }  // namespace gavel::cli

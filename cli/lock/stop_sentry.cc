@@ -15,11 +15,11 @@ namespace gavel::cli {
 
 namespace {
 
-constexpr int sentry_interval_ms = 20;
+constexpr int resume_poll_interval_ms = 20;
 
 // `status` is an open proc_pid_stat(5). The state follows the name, which may contain any
 // character.
-bool shows_a_stop(int status) {
+bool is_process_stopped(int status) {
     std::array<char, 128> bytes{};
     if (::pread(status, bytes.data(), bytes.size() - 1, 0) <= 0) return false;
     const std::string_view text(bytes.data());
@@ -28,13 +28,13 @@ bool shows_a_stop(int status) {
 }
 
 // Runs after fork() in a program with threads, so it allocates nothing.
-[[noreturn]] void stand_sentry(int status, pid_t parent, pid_t group, const Warden& warden) {
+[[noreturn]] void run_resume_monitor(int status, pid_t parent, pid_t group, const ChildWatchdog& watchdog) {
     ::setpgid(0, 0);
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     // SIGCONT is repeated, because it may arrive before the parent has stopped.
     while (::getppid() == parent) {
-        ::poll(nullptr, 0, sentry_interval_ms);
-        if (!shows_a_stop(status) && !warden.has_killed())
+        ::poll(nullptr, 0, resume_poll_interval_ms);
+        if (!is_process_stopped(status) && !watchdog.has_killed())
             ::kill(group > 1 ? -group : parent, SIGCONT);
     }
     ::_exit(0);
@@ -42,18 +42,18 @@ bool shows_a_stop(int status) {
 
 }  // namespace
 
-StopSentry::StopSentry(pid_t command, const Warden& warden) {
+ResumeMonitor::ResumeMonitor(pid_t command, const ChildWatchdog& watchdog) {
     const std::string file = "/proc/" + std::to_string(command) + "/stat";
     const int status = ::open(file.c_str(), O_RDONLY | O_CLOEXEC);
     if (status < 0) return;
     const pid_t parent = ::getpid();
     const pid_t group = ::getpgrp();
     pid_ = ::fork();
-    if (pid_ == 0) stand_sentry(status, parent, group, warden);
+    if (pid_ == 0) run_resume_monitor(status, parent, group, watchdog);
     ::close(status);
 }
 
-StopSentry::~StopSentry() {
+ResumeMonitor::~ResumeMonitor() {
     if (pid_ < 0) return;
     ::kill(pid_, SIGKILL);
     ::waitpid(pid_, nullptr, 0);

@@ -67,7 +67,7 @@ bool may_take_terminal() { return !is_ignored(SIGINT) || ::isatty(STDIN_FILENO) 
 class Supervisor {
 public:
     Supervisor(Child& child, SignalQueue& signals, const SessionKeeper& keeper,
-               const Tenure& tenure, Messages& messages)
+               const Tenure& tenure, MessageQueue& messages)
         : child_(child),
           signals_(signals),
           keeper_(keeper),
@@ -80,7 +80,7 @@ public:
           warden_(child.pid(), keeper.lease(), task_of_warden(tenure)) {}
 
     int run() {
-        if (on_lost_ != OnLost::none && !warden_.stands()) {
+        if (on_lost_ != OnLost::none && !warden_.is_running()) {
             messages_.say(
                 "cannot start the watchdog process; the command will keep running if gavel is "
                 "killed",
@@ -242,8 +242,8 @@ private:
 
     void wait() {
         constexpr std::chrono::milliseconds between_tries{50};
-        messages_.try_again();
-        if (messages_.are_owed()) wake_up_ = std::min(wake_up_, BootClock::now() + between_tries);
+        messages_.write_pending();
+        if (messages_.has_pending()) wake_up_ = std::min(wake_up_, BootClock::now() + between_tries);
         timer_.set(wake_up_);
         std::array<pollfd, 3> sources{{{.fd = signals_.fd(), .events = POLLIN, .revents = 0},
                                        {.fd = timer_.fd(), .events = POLLIN, .revents = 0},
@@ -260,7 +260,7 @@ private:
     }
 
     void stop_until_woken() {
-        const StopSentry sentry(child_.pid(), warden_);
+        const ResumeMonitor sentry(child_.pid(), warden_);
         stops_with_us_ = false;
         const bool by_key = child_.stopped_by() == SIGTSTP;
         const bool came_to_child_alone = child_.has_terminal();
@@ -284,10 +284,10 @@ private:
     const bool within_another_;
     const bool is_run_by_gavel_;
     const bool shares_terminal_;
-    Messages& messages_;
+    MessageQueue& messages_;
     BootTimer timer_{};
     Jeopardy jeopardy_;
-    Warden warden_;
+    ChildWatchdog warden_;
     std::optional<BootClock::time_point> ended_at_{};  // Of the child; its group may go on.
     std::optional<BootClock::time_point> killed_at_{};
     bool told_of_others_ = false;
@@ -303,7 +303,7 @@ private:
 }  // namespace
 
 int supervise(Child& child, SignalQueue& signals, const SessionKeeper& keeper, const Tenure& tenure,
-              Messages& messages) {
+              MessageQueue& messages) {
     const int code = Supervisor(child, signals, keeper, tenure, messages).run();
     child.take_terminal_back();
     return code;

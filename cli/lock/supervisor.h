@@ -26,7 +26,7 @@ struct Tenure {
 // and tells when it is in jeopardy, and hands the terminal to and fro. Returns once the child's
 // whole group has ended: the child's exit code, or 122 if the lock was lost.
 int supervise(Child& child, SignalQueue& signals, const SessionKeeper& keeper, const Tenure& tenure,
-              Messages& messages);
+              MessageQueue& messages);
 
 // The same without a lock: returns the child's exit code; `signalled` becomes the signal that was
 // passed on to it last, but TERM and HUP stay. A child that wants the terminal needs SIGCONT among

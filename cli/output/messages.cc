@@ -7,23 +7,23 @@
 
 namespace gavel::cli {
 
-void Messages::say(const std::string& message, Tone tone) {
+void MessageQueue::say(const std::string& message, Tone tone) {
     // Warnings may accumulate for days, so they are limited. Errors end the command, so they are
     // few.
-    constexpr std::size_t owed_bytes_max = 4'096;
-    if (tone != Tone::bad && owed_.size() > owed_bytes_max) return;
-    owed_ += context_.line_for(message, tone);
-    owes_bad_news_ = owes_bad_news_ || tone == Tone::bad;
-    try_again();
+    constexpr std::size_t pending_bytes_max = 4'096;
+    if (tone != Tone::bad && pending_.size() > pending_bytes_max) return;
+    pending_ += context_.line_for(message, tone);
+    has_pending_error_ = has_pending_error_ || tone == Tone::bad;
+    write_pending();
 }
 
-void Messages::try_again() {
-    owed_.erase(0, write_within(context_.err, owed_, {}));
-    owes_bad_news_ = owes_bad_news_ && are_owed();
+void MessageQueue::write_pending() {
+    pending_.erase(0, write_within(context_.err, pending_, {}));
+    has_pending_error_ = has_pending_error_ && has_pending();
 }
 
-void Messages::finish() {
-    write_within(context_.err, owed_, std::chrono::seconds{owes_bad_news_ ? 2 : 0});
+void MessageQueue::finish() {
+    write_within(context_.err, pending_, std::chrono::seconds{has_pending_error_ ? 2 : 0});
 }
 
 }  // namespace gavel::cli

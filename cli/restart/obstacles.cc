@@ -8,7 +8,7 @@ namespace gavel::cli {
 namespace {
 
 // Returns an empty string if the voter is healthy.
-std::string trouble_of(const KnownMember& voter, const MemberStatus& view, std::uint64_t since) {
+std::string voter_problem(const KnownMember& voter, const MemberStatus& view, std::uint64_t since) {
     if (has_alarm_about(view.alarms, AlarmCode::state_diverged, voter.id))
         return "has a diverged state";
     if (!voter.is_heard() || !voter.is_connected) return "is unreachable";
@@ -38,32 +38,32 @@ void add_broken_links(const Asked& view, std::uint64_t stopping, std::vector<std
 
 }  // namespace
 
-std::optional<std::string> damage_at(const Asked& own) {
+std::optional<std::string> corruption_blocker(const Asked& own) {
     if (!has_alarm(own.status.alarms, AlarmCode::state_file_corrupt)) return std::nullopt;
     return own.status.name + " has a corrupt state file and might not start again";
 }
 
-std::vector<std::string> obstacles_to_stop(const Asked& view, std::uint64_t stopping,
+std::vector<std::string> find_stop_blockers(const Asked& view, std::uint64_t stopping,
                                            std::uint64_t since) {
     std::vector<std::string> found;
     for (const KnownMember& member : view.members) {
         if (!member.voter || member.id == stopping || member.id == view.status.id) continue;
-        const std::string trouble = trouble_of(member, view.status, since);
-        if (!trouble.empty()) found.push_back(member.name + ' ' + trouble);
+        const std::string problem = voter_problem(member, view.status, since);
+        if (!problem.empty()) found.push_back(member.name + ' ' + problem);
     }
     add_broken_links(view, stopping, found);
     if (!view.status.ready) found.push_back(view.status.name + " is not ready");
     if (view.status.ready && view.status.id != stopping &&
         reports_unwritable_disk(view.status.alarms))
         found.push_back(view.status.name + " cannot write to its disk");
-    if (auto damage = view.status.id == stopping ? damage_at(view) : std::nullopt)
+    if (auto damage = view.status.id == stopping ? corruption_blocker(view) : std::nullopt)
         found.push_back(*std::move(damage));
     if (view.has_pending) found.emplace_back("a membership change is in progress");
     return found;
 }
 
-std::vector<std::string> obstacles_to_stay_away(const Asked& own, std::uint64_t since) {
-    auto found = obstacles_to_stop(own, own.status.id, since);
+std::vector<std::string> find_outage_blockers(const Asked& own, std::uint64_t since) {
+    auto found = find_stop_blockers(own, own.status.id, since);
     const auto voters = std::ranges::count(own.members, true, &KnownMember::voter);
     const auto others = std::ranges::count_if(own.members, [&](const KnownMember& member) {
         return member.voter && member.id != own.status.id;
@@ -72,16 +72,16 @@ std::vector<std::string> obstacles_to_stay_away(const Asked& own, std::uint64_t 
     return found;
 }
 
-bool has_left_its_turn(const Asked& view, const Turns& turns) {
-    if (!turns.holder || turns.holder->member().empty()) return false;
-    const auto member = std::ranges::find(view.members, turns.holder->member(), &KnownMember::name);
+bool is_restart_lock_abandoned(const Asked& view, const RestartQueue& queue) {
+    if (!queue.holder || queue.holder->member().empty()) return false;
+    const auto member = std::ranges::find(view.members, queue.holder->member(), &KnownMember::name);
     if (member == view.members.end()) return true;
-    if (!turns.overdue()) return false;
+    if (!queue.overdue()) return false;
     return member->id == view.status.id ? view.status.ready
-                                        : trouble_of(*member, view.status, turns.token).empty();
+                                        : voter_problem(*member, view.status, queue.token).empty();
 }
 
-std::string in_one_line(const std::vector<std::string>& clauses) {
+std::string join_clauses(const std::vector<std::string>& clauses) {
     std::string line;
     for (const auto& clause : clauses) line += (line.empty() ? "" : ", ") + clause;
     return line;

@@ -46,7 +46,7 @@ int print_verdict(const Context& context, const char* field, const std::string& 
     return holds ? exit_success : exit_no;
 }
 
-int tell_if_it_can_stop(const Context& context) {
+int check_can_stop(const Context& context) {
     using namespace std::chrono_literals;
     if (!has_one_endpoint(context)) return exit_usage;
     const auto end = std::chrono::steady_clock::now() + 10s;
@@ -54,30 +54,30 @@ int tell_if_it_can_stop(const Context& context) {
         const Asked own = take_survey_of(context.endpoints, 3s).asked.front();
         if (!own.answered()) return context.fail(own.error, own.distinct_code());
         if (!since) since = own.status.applied;
-        const auto obstacles = obstacles_to_stay_away(own, *since);
+        const auto blockers = find_outage_blockers(own, *since);
         // Only a state comparison is worth a long wait. A voter that has just connected gets one
         // second to report.
-        const bool may_tell = std::chrono::steady_clock::now() < end - 9s;
+        const bool awaits_first_report = std::chrono::steady_clock::now() < end - 9s;
         const bool is_settled =
-            obstacles.empty() || (!obstacles_to_stay_away(own, 0).empty() && !may_tell);
+            blockers.empty() || (!find_outage_blockers(own, 0).empty() && !awaits_first_report);
         if (!is_settled && std::chrono::steady_clock::now() < end) continue;
         return print_verdict(
             context, "can_stop",
             "yes: the other voters have a quorum and are up to date with " + own.status.name,
-            in_one_line(obstacles));
+            join_clauses(blockers));
     }
 }
 
-int probe_member(const Context& context, bool only_life) {
+int probe_member(const Context& context, bool liveness_only) {
     Client client(context.endpoints);
     std::string why_not;
     for (std::size_t tries = 0; tries < context.endpoints.size(); ++tries) {
-        const auto answer = client.attempt(
-            {.target = only_life ? "/livez" : "/readyz", .attempt_limit = std::chrono::seconds(2)});
-        why_not = answer ? "" : describe(answer.error());
-        if (answer) break;
+        const auto response = client.attempt(
+            {.target = liveness_only ? "/livez" : "/readyz", .attempt_limit = std::chrono::seconds(2)});
+        why_not = response ? "" : describe(response.error());
+        if (response) break;
     }
-    const char* word = only_life ? "live" : "ready";
+    const char* word = liveness_only ? "live" : "ready";
     return print_verdict(context, word, word, why_not);
 }
 
@@ -108,7 +108,7 @@ void add_restart_command(CLI::App& app, Action& action) {
         std::chrono::seconds(1), std::chrono::hours(12));
     command->add_flag("--rescue", flags->options.rescues,
                       "Restart immediately if the member is not ready");
-    command->add_flag("--going-back", flags->options.goes_back,
+    command->add_flag("--going-back", flags->options.rolls_back,
                       "Roll back: like --rescue, and waiting members cancel their restarts");
     command->callback([&action, flags] {
         if (flags->ready_within) flags->options.ready_within = *flags->ready_within;
@@ -119,7 +119,7 @@ void add_restart_command(CLI::App& app, Action& action) {
                     "[ARGUMENT...]");
                 return exit_usage;
             }
-            return has_one_endpoint(context) ? restart_in_turn(context, flags->options)
+            return has_one_endpoint(context) ? run_rolling_restart(context, flags->options)
                                              : exit_usage;
         };
     });
@@ -131,17 +131,17 @@ void add_can_stop_command(CLI::App& members, Action& action) {
                         "Check whether the member at the endpoint can be stopped safely")
         ->footer(
             "Exit codes: 0 if it can be stopped, 1 if not, 125 if the member does not respond.")
-        ->callback([&action] { action = tell_if_it_can_stop; });
+        ->callback([&action] { action = check_can_stop; });
 }
 
 void add_ready_command(CLI::App& app, Action& action) {
-    auto only_life = std::make_shared<bool>(false);
+    auto liveness_only = std::make_shared<bool>(false);
     auto* command =
         app.add_subcommand("ready", "Check whether a member is ready to serve requests");
     command->footer("Exit codes: 0 if the check passes, 1 if not.");
-    command->add_flag("--live", *only_life, "Check liveness only, which does not require a leader");
-    command->callback([&action, only_life] {
-        action = [only_life](Context& context) { return probe_member(context, *only_life); };
+    command->add_flag("--live", *liveness_only, "Check liveness only, which does not require a leader");
+    command->callback([&action, liveness_only] {
+        action = [liveness_only](Context& context) { return probe_member(context, *liveness_only); };
     });
 }
 

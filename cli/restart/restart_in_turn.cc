@@ -66,8 +66,8 @@ private:
         const bool is_down = is_rescue && !has_come_during_check;
         if (!is_down) await_answer();  // The check took its time.
         // A member that has died meanwhile has nothing left to lose.
-        const bool has_died = is_down && damage_at(own_) && !look() && has_no_listener_;
-        if (const auto why = damage_at(own_); why && !has_died) return refuse(*why);
+        const bool has_died = is_down && corruption_blocker(own_) && !look() && has_no_listener_;
+        if (const auto why = corruption_blocker(own_); why && !has_died) return refuse(*why);
         if (is_down) return rescue();
         if (is_alone()) return restart();
 
@@ -90,7 +90,7 @@ private:
         const int code = restart();
         if (code != exit_success || is_alone()) return code;
         // A note that was left since the member was seen to be back is that of a later run.
-        const Turns turns = await_turns();
+        const RestartQueue turns = await_turns();
         remember_own_note(turns);
         if (!options_.goes_back && own_note_ <= back_.applied && !is_own_note_unheeded(turns))
             static_cast<void>(
@@ -102,12 +102,12 @@ private:
     // A run that began after the member was back clears it by itself.
     void clear_turn() {
         const auto runs = await_turns().runs_of(own_.status.name);
-        const auto is_later = [this](const Turns::Place& run) {
+        const auto is_later = [this](const RestartQueue::Place& run) {
             return run.number() > back_.applied;
         };
         if (runs.empty() || std::ranges::any_of(runs, is_later)) return;
         enter();
-        for (Turns turns = await_turns(); !has_later_run(turns); turns = await_turns()) {
+        for (RestartQueue turns = await_turns(); !has_later_run(turns); turns = await_turns()) {
             if (turns.has(session_))
                 return end_earlier_runs(turns, turns.restart && turns.restart->boot < back_.boot);
             keep_place(turns);
@@ -163,9 +163,9 @@ private:
         pause();
     }
 
-    Turns await_turns() {
+    RestartQueue await_turns() {
         for (;;) {
-            auto turns = read_turns(client_, {.attempt_limit = patience, .patience = patience},
+            auto turns = read_restart_queue(client_, {.attempt_limit = patience, .patience = patience},
                                     false, own_.members);
             if (turns) return *std::move(turns);
             bear(turns.error());
@@ -192,52 +192,52 @@ private:
             Tone::bad);
     }
 
-    bool has_later_run(const Turns& turns) const {
+    bool has_later_run(const RestartQueue& turns) const {
         return std::ranges::any_of(turns.runs_of(own_.status.name),
-                                   [this](const Turns::Place& run) {
-                                       return run.number() > Turns::Place{session_}.number();
+                                   [this](const RestartQueue::Place& run) {
+                                       return run.number() > RestartQueue::Place{session_}.number();
                                    });
     }
 
-    void yield_to_later_run(const Turns& turns) {
+    void yield_to_later_run(const RestartQueue& turns) {
         if (!has_later_run(turns)) return;
         is_replaced_ = true;
         throw Ended{context_.fail(
             "this restart was superseded by a later gavel restart for the same member")};
     }
 
-    bool has_been_restarted(const Turns& turns) {
+    bool has_been_restarted(const RestartQueue& turns) {
         return turns.restart && look() && own_.status.boot != turns.restart->boot;
     }
 
     // An earlier run keeps the others out while its command may still stop the member, and until
     // the program that it started has proved itself.
-    bool is_earlier_restart_over(const Turns& turns) {
+    bool is_earlier_restart_over(const RestartQueue& turns) {
         if (options_.goes_back) return turns.overdue() || has_been_restarted(turns);
         return turns.overdue() && comes_back(0, Steady::now() + patience);
     }
 
     // `turns` shows this run, and no later one. A run looks for later ones after it has announced
     // its restart. So one that had announced nothing by then will never begin.
-    void end_earlier_runs(const Turns& turns, bool is_restart_over) const {
-        for (const Turns::Place& run : turns.runs_of(own_.status.name)) {
+    void end_earlier_runs(const RestartQueue& turns, bool is_restart_over) const {
+        for (const RestartQueue::Place& run : turns.runs_of(own_.status.name)) {
             const bool has_begun = turns.restart && turns.holder->session == run.session;
             if (run.session != session_ && (!has_begun || is_restart_over))
                 end_session(run.session);
         }
     }
 
-    void remember_own_note(const Turns& turns) {
+    void remember_own_note(const RestartQueue& turns) {
         const auto note = turns.notes.find(own_.status.name);
         own_note_ = note != turns.notes.end() ? note->second.revision : 0;
     }
 
     void enter() {
-        const Turns turns = await_turns();
+        const RestartQueue turns = await_turns();
         entered_at_ = turns.revision;
         remember_own_note(turns);
         const bool is_late = turns.restart && turns.restart->lasts > turns.restart->ready_within;
-        if (is_late || has_left_its_turn(own_, turns)) earlier_failure_ = turns.token;
+        if (is_late || is_restart_lock_abandoned(own_, turns)) earlier_failure_ = turns.token;
         // The session outlives the restart, though nobody keeps it alive meanwhile.
         const auto ttl = std::max<std::chrono::milliseconds>(std::chrono::minutes(30),
                                                              2 * options_.ready_within);
@@ -255,7 +255,7 @@ private:
 
     // Keeps the session alive, and in the queue. A wait ends after ten minutes unless it is
     // renewed.
-    void keep_place(const Turns& turns) {
+    void keep_place(const RestartQueue& turns) {
         const bool holds = turns.holder && turns.holder->session == session_;
         if (turns.has(session_) && Steady::now() < renew_at_) return;
         const auto kept = client_.attempt(
@@ -263,13 +263,13 @@ private:
         if (!kept) return bear(kept.error());
         renew_at_ = Steady::now() + std::chrono::minutes(1);
         if (holds) return;
-        const auto queued = client_.attempt(queue_for_turn_call(session_));
+        const auto queued = client_.attempt(join_queue_call(session_));
         if (!queued && queued.error().status != 0 && queued.error().code != "lock-held")
             bear(queued.error());
     }
 
     // Another member's restart went wrong while this one waited.
-    std::optional<std::string> end_of_turn(const Turns& turns) {
+    std::optional<std::string> end_of_turn(const RestartQueue& turns) {
         if (options_.goes_back) return std::nullopt;
         for (const auto& [member, note] : turns.notes) {
             if (note.revision > entered_at_ && ends_run(note, member == own_.status.name))
@@ -279,7 +279,7 @@ private:
                              turns.token != earlier_failure_;
         // Its session was ended: by a later run there, by an operator, or by a lapse.
         while (watched_ && !(turns.restart && turns.holder->session == watched_->session)) {
-            const auto is_well = has_ended_well(client_, *watched_);
+            const auto is_well = was_restart_harmless(client_, *watched_);
             if (is_well && !*is_well) return "the restart of " + watched_->called() + " failed";
             is_well ? watched_.reset() : bear(is_well.error());
         }
@@ -297,14 +297,14 @@ private:
             // A voter that was away may have gone back to its old program, and says so in that
             // time.
             const bool was_calm = Steady::now() - troubled_at >= patience;
-            const Turns turns = await_turns();
+            const RestartQueue turns = await_turns();
             yield_to_later_run(turns);
             if (auto why = end_of_turn(turns)) return why;
             const auto looked_before = own_.at;
             if (takes_back_announcement(turns) || !look()) continue;
             // Time in which nothing was seen does not show that the holder's member stays well.
             if (own_.at - looked_before > patience) holder_troubled_at = Steady::now();
-            const bool is_troubled = !obstacles_to_stop(own_, own_.status.id, 0).empty();
+            const bool is_troubled = !find_stop_blockers(own_, own_.status.id, 0).empty();
             if (is_troubled) troubled_at = Steady::now();
             keep_place(turns);
             if (!turns.has(session_)) continue;
@@ -319,14 +319,14 @@ private:
                 // An interrupted run keeps the lock once its command has started. A waiting run
                 // frees it when that restart is overdue and the member has been healthy for ten
                 // seconds, or has been removed.
-                if (!has_left_its_turn(own_, turns)) holder_troubled_at = Steady::now();
+                if (!is_restart_lock_abandoned(own_, turns)) holder_troubled_at = Steady::now();
                 if (Steady::now() - holder_troubled_at > 2 * settling)
                     end_session(turns.holder->session);
                 continue;
             }
             // The token is later than the last one's restart, and than the death of a holder.
-            const auto obstacles = obstacles_to_stop(own_, own_.status.id, turns.token);
-            if (!obstacles.empty()) say_once(in_one_line(obstacles));
+            const auto obstacles = find_stop_blockers(own_, own_.status.id, turns.token);
+            if (!obstacles.empty()) say_once(join_clauses(obstacles));
             if (!obstacles.empty() || !was_calm) continue;
             if (was_checked) remember_own_note(turns);
             if (was_checked && announce_restart()) return std::nullopt;
@@ -336,7 +336,7 @@ private:
     }
 
     // One whose answer was lost may stand, and the others would count the wait as restart.
-    bool takes_back_announcement(const Turns& turns) {
+    bool takes_back_announcement(const RestartQueue& turns) {
         if (!turns.restart || turns.holder->session != session_) return false;
         static_cast<void>(client_.call(end_restart_call(own_.status.name, session_)));
         return true;
@@ -352,7 +352,7 @@ private:
         if (!begun) bear(begun.error());
         if (!begun) return false;
         const auto turns =
-            read_turns(client_, {.attempt_limit = patience, .patience = patience}, false, {});
+            read_restart_queue(client_, {.attempt_limit = patience, .patience = patience}, false, {});
         if (turns && turns->has(session_) && !has_later_run(*turns)) return true;
         static_cast<void>(client_.call(end_restart_call(own_.status.name, session_)));
         return false;
@@ -462,11 +462,11 @@ private:
     }
 
     // A lone member gets none: it would count as used, and could not begin anew.
-    bool leave_note(const Turns::Note& note) {
+    bool leave_note(const RestartQueue::Note& note) {
         const Call put = put_note_call(own_.status.name, note);
         if (own_.members.size() <= 1) return false;
         if (note.ends_turn) return client_.call(put).has_value();
-        const auto turns = read_turns(client_, {.attempt_limit = patience, .patience = patience},
+        const auto turns = read_restart_queue(client_, {.attempt_limit = patience, .patience = patience},
                                       false, own_.members);
         if (!turns || is_own_note_unheeded(*turns)) return false;
         if (!own_note_) remember_own_note(*turns);
@@ -474,15 +474,15 @@ private:
     }
 
     // A run that follows a failed one on the same member is its remedy.
-    static bool ends_run(const Turns::Note& note, bool is_of_its_member) {
+    static bool ends_run(const RestartQueue::Note& note, bool is_of_its_member) {
         return note.ends_turn && (!is_of_its_member || note.why.starts_with(sent_back));
     }
 
     // Another run that the member's note is to end still waits.
-    bool is_own_note_unheeded(const Turns& turns) const {
+    bool is_own_note_unheeded(const RestartQueue& turns) const {
         const auto note = turns.notes.find(own_.status.name);
         if (note == turns.notes.end()) return false;
-        const auto is_to_end = [&](const Turns::Place& run) {
+        const auto is_to_end = [&](const RestartQueue::Place& run) {
             return run.session != session_ && !run.member().empty() &&
                    run.number() < note->second.revision &&
                    ends_run(note->second, run.member() == note->first);
@@ -511,7 +511,7 @@ private:
     std::uint64_t earlier_failure_ = 0;        // The token of a restart that had failed by then.
     MemberStatus back_{};                      // When its member was first ready again.
     std::optional<std::uint64_t> own_note_{};  // Its revision as this run last took it up; 0: none.
-    std::optional<Turns::Place> watched_{};    // Another member that was seen restarting.
+    std::optional<RestartQueue::Place> watched_{};    // Another member that was seen restarting.
     bool has_told_ = false;                    // Of going back.
     bool is_replaced_ = false;
     bool keeps_turn_ = false;  // The member may be down, so the lock stays when this run ends.
@@ -521,7 +521,7 @@ private:
 
 }  // namespace
 
-int restart_in_turn(const Context& context, const RestartOptions& options) {
+int run_rolling_restart(const Context& context, const RestartOptions& options) {
     // A reader that leaves must not end a run that has a place. A command inherits no handler.
     if (!is_ignored(SIGPIPE)) std::signal(SIGPIPE, [](int) {});
     return RestartInTurn(context, options).run();

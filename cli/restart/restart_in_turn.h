@@ -13,11 +13,11 @@ struct RestartOptions {
     std::string verify{};  // This one runs once the member is ready again.
     std::chrono::milliseconds ready_within = ready_within_default;
     bool rescues = false;  // A member that is not ready is restarted at once.
-    bool goes_back = false;  // This implies `rescues`, and cancels the waiting restarts.
+    bool rolls_back = false;  // This implies `rescues`, and cancels the waiting restarts.
 };
 
 // Runs the context's command when the member at its single endpoint can be stopped safely, and
 // holds the restart lock until that member is ready again. Returns the process's exit code.
-int restart_in_turn(const Context& context, const RestartOptions& options);
+int run_rolling_restart(const Context& context, const RestartOptions& options);
 
 }  // namespace gavel::cli

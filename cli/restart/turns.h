@@ -18,61 +18,61 @@
 // - The key gavel/restart/NAME is a note that says why its last restart failed.
 namespace gavel::cli {
 
-inline constexpr const char* turn_lock = "gavel/restart";
+inline constexpr const char* restart_lock = "gavel/restart";
 inline constexpr std::chrono::minutes ready_within_default{5};
 // A member must stay healthy this long, so that a version that crashes right after its start does
 // not reach the next host.
-inline constexpr std::chrono::seconds settling{5};
+inline constexpr std::chrono::seconds settling_time{5};
 
-struct Turns {
-    struct Place {
+struct RestartQueue {
+    struct Entry {
         std::string session{};
         std::string session_name{};
 
         // Returns an empty string if the session belongs to a client that blocks restarts, not to a
         // run.
         std::string member() const;
-        std::string called() const;
+        std::string label() const;
         std::uint64_t number() const;  // Returns the revision that created the session.
     };
     struct Restart {
-        std::chrono::milliseconds lasts{};
+        std::chrono::milliseconds elapsed{};
         std::chrono::milliseconds ready_within = ready_within_default;
         std::uint64_t boot = 0;  // This is the member's boot ID before the restart.
     };
     struct Note {
         std::string why{};
-        bool ends_turn = false;  // The runs that were waiting are cancelled.
+        bool cancels_waiters = false;  // The runs that were waiting are cancelled.
         std::uint64_t revision = 0;
     };
 
     std::uint64_t revision = 0;
-    std::optional<Place> holder{};
+    std::optional<Entry> holder{};
     std::uint64_t token = 0;
     std::optional<Restart> restart{};  // This is the holder's restart, once it has begun.
-    std::vector<Place> queue{};
+    std::vector<Entry> waiters{};
     std::map<std::string, Note> notes{};  // The keys are member names.
 
     // Returns whether the session holds the lock or waits for it.
     bool has(const std::string& session) const;
-    std::vector<Place> runs_of(const std::string& member) const;
+    std::vector<Entry> runs_of(const std::string& member) const;
     // Returns why the holder's restart counts as failed, or nothing if it does not.
     std::optional<std::string> overdue() const;
 };
 
 // `how` supplies the time limits. A stale read needs no leader. Only the notes of `members` are
 // read.
-Result<Turns, Failure> read_turns(Client& client, Call how, bool stale,
+Result<RestartQueue, Failure> read_restart_queue(Client& client, Call how, bool stale,
                                   const std::vector<doctor::KnownMember>& members);
 
 std::string session_name_of_restart(const std::string& member);
-Call queue_for_turn_call(const std::string& session);
+Call join_queue_call(const std::string& session);
 Call begin_restart_call(const std::string& member, const std::string& session,
-                        const Turns::Restart& restart);
+                        const RestartQueue::Restart& restart);
 // Only a harmless restart releases that lock explicitly.
 Call end_restart_call(const std::string& member, const std::string& session);
-Result<bool, Failure> has_ended_well(Client& client, const Turns::Place& restarted);
-Call put_note_call(const std::string& member, const Turns::Note& note);
+Result<bool, Failure> was_restart_harmless(Client& client, const RestartQueue::Entry& restarted);
+Call put_note_call(const std::string& member, const RestartQueue::Note& note);
 Call delete_note_call(const std::string& member);
 
 }  // namespace gavel::cli

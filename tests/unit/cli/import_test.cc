@@ -21,14 +21,14 @@ using testing::EndsWith;
 using testing::HasSubstr;
 
 // Returns the keys as "name=value;", or the error.
-std::string summarise(const ForeignKeys& keys) {
+std::string summarise(const SourceKeys& keys) {
     if (!keys) return keys.error().text;
     std::string text;
-    for (const ForeignKey& key : *keys) text += key.name + '=' + key.value + ';';
+    for (const SourceKey& key : *keys) text += key.name + '=' + key.value + ';';
     return text;
 }
 
-std::string read_with(ForeignKeys (*reader)(const std::string&), const std::string& bytes) {
+std::string read_with(SourceKeys (*reader)(const std::string&), const std::string& bytes) {
     const int file = ::memfd_create("export", 0);
     EXPECT_EQ(::write(file, bytes.data(), bytes.size()), std::ssize(bytes));
     const auto keys = reader("/proc/self/fd/" + std::to_string(file));

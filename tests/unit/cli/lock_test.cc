@@ -594,7 +594,7 @@ TEST_F(Lock, EndsTheCommandInTimeThoughNobodyReadsItsMessages) {
     int code = 0;
     {
         const test::FullPipe full(STDERR_FILENO);
-        Outlet outlet(STDERR_FILENO);
+        OutputBuffer outlet(STDERR_FILENO);
         std::ostream err(&outlet);
         std::ostringstream out;
         code = run_gavel({"lock", "deploy", "--ttl", "1s", "--", "sh", "-c",
@@ -616,7 +616,7 @@ TEST_F(Lock, WaitsInTheQueueThoughNobodyReadsItsMessages) {
     int code = exit_error;
     {
         const test::FullPipe full(STDERR_FILENO);
-        Outlet outlet(STDERR_FILENO);
+        OutputBuffer outlet(STDERR_FILENO);
         std::ostream err(&outlet);
         std::ostringstream out;
         code = run_gavel({"lock", "deploy", "--", "true"},

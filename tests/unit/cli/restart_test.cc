@@ -26,14 +26,14 @@ TEST(ObstaclesToStop, AreNoneWhenAllOtherVotersWereComparedSince) {
     Asked view = compared_view();
     view.members.push_back({.id = 4, .name = "a-learner-that-is-away"});
 
-    EXPECT_THAT(obstacles_to_stop(view, 1, 100), IsEmpty());
+    EXPECT_THAT(find_stop_blockers(view, 1, 100), IsEmpty());
 }
 
 TEST(ObstaclesToStop, CountNoComparisonFromBeforeTheTurn) {
     Asked view = compared_view();
     view.members[2].compared = 99;
 
-    EXPECT_THAT(obstacles_to_stop(view, 1, 100),
+    EXPECT_THAT(find_stop_blockers(view, 1, 100),
                 ElementsAre("n3 has not had its state verified yet"));
 }
 
@@ -42,7 +42,7 @@ TEST(ObstaclesToStop, AwaitNoComparisonWithAProgramOfLevel1) {
     view.members[2].compared = 0;
     view.members[2].newest_level = 1;
 
-    EXPECT_THAT(obstacles_to_stop(view, 1, 100), IsEmpty());
+    EXPECT_THAT(find_stop_blockers(view, 1, 100), IsEmpty());
 }
 
 TEST(ObstaclesToStop, NameEachVoterThatIsNotWell) {
@@ -54,7 +54,7 @@ TEST(ObstaclesToStop, NameEachVoterThatIsNotWell) {
     view.status.ready = false;
     view.has_pending = true;
 
-    EXPECT_THAT(obstacles_to_stop(view, 1, 100),
+    EXPECT_THAT(find_stop_blockers(view, 1, 100),
                 ElementsAre("n2 is unreachable", "n3 has not caught up",
                             "n4 cannot write to its disk", "n5 has a diverged state",
                             "n1 is not ready", "a membership change is in progress"));
@@ -64,37 +64,37 @@ TEST(ObstaclesToStop, NameTheDiskOfTheMemberThatWasAskedUnlessThatOneStops) {
     Asked view = compared_view();
     view.status.alarms = {make_alarm(AlarmCode::disk_stalled)};
 
-    EXPECT_THAT(obstacles_to_stop(view, 2, 100), ElementsAre("n1 cannot write to its disk"));
-    EXPECT_THAT(obstacles_to_stop(view, 1, 100), IsEmpty());
+    EXPECT_THAT(find_stop_blockers(view, 2, 100), ElementsAre("n1 cannot write to its disk"));
+    EXPECT_THAT(find_stop_blockers(view, 1, 100), IsEmpty());
 }
 
 TEST(ObstaclesToStop, IncludeABrokenLinkOnlyForAThirdVoter) {
     Asked view = compared_view();
     view.members[2].unheard_by = {2};
 
-    EXPECT_THAT(obstacles_to_stop(view, 1, 100), ElementsAre("n2 cannot reach n3"));
-    EXPECT_THAT(obstacles_to_stop(view, 2, 100), IsEmpty());
-    EXPECT_THAT(obstacles_to_stop(view, 3, 100), IsEmpty());
+    EXPECT_THAT(find_stop_blockers(view, 1, 100), ElementsAre("n2 cannot reach n3"));
+    EXPECT_THAT(find_stop_blockers(view, 2, 100), IsEmpty());
+    EXPECT_THAT(find_stop_blockers(view, 3, 100), IsEmpty());
     view.members[0].voter = false;
-    EXPECT_THAT(obstacles_to_stop(view, 1, 100), IsEmpty());
+    EXPECT_THAT(find_stop_blockers(view, 1, 100), IsEmpty());
 }
 
 TEST(ObstaclesToStayAway, IncludeTheLackOfAMajorityWithoutTheMember) {
     const auto lack = ElementsAre("there is no quorum without n1");
 
-    EXPECT_THAT(obstacles_to_stay_away(compared_view(1), 100), lack);
-    EXPECT_THAT(obstacles_to_stay_away(compared_view(2), 100), lack);
-    EXPECT_THAT(obstacles_to_stay_away(compared_view(3), 100), IsEmpty());
+    EXPECT_THAT(find_outage_blockers(compared_view(1), 100), lack);
+    EXPECT_THAT(find_outage_blockers(compared_view(2), 100), lack);
+    EXPECT_THAT(find_outage_blockers(compared_view(3), 100), IsEmpty());
 }
 
 TEST(RestartDiagnosis, WarnsOfARestartOnlyOnceItIsOverdueAndTheMemberIsAway) {
     using namespace std::chrono_literals;
     Survey survey = test::healthy();
-    survey.turns = {.holder = Turns::Place{"s7", "restart of n2"},
-                    .restart = Turns::Restart{.lasts = 6min, .ready_within = 20min}};
+    survey.turns = {.holder = RestartQueue::Entry{"s7", "restart of n2"},
+                    .restart = RestartQueue::Restart{.elapsed = 6min, .ready_within = 20min}};
     EXPECT_THAT(diagnose_restarts(survey), ElementsAre(Field(&Finding::code, "restarting")));
 
-    survey.turns.restart->lasts = 21min;
+    survey.turns.restart->elapsed = 21min;
     EXPECT_THAT(diagnose_restarts(survey), IsEmpty()) << "it is well again";
 
     test::lose(survey, 2);

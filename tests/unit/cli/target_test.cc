@@ -66,9 +66,9 @@ TEST(Target, AnUnknownNameListsTheKnownOnes) {
 }
 
 TEST(Target, TheWorkingDirectoryChoosesNoFile) {
-    EXPECT_EQ(places_of("/h", "/c").clusters_file, "/c/gavel/config.toml");
-    EXPECT_EQ(places_of("/h", "c").clusters_file, "/h/.config/gavel/config.toml");
-    EXPECT_EQ(places_of("h", "").clusters_file, "");
+    EXPECT_EQ(search_paths_of("/h", "/c").clusters_file, "/c/gavel/config.toml");
+    EXPECT_EQ(search_paths_of("/h", "c").clusters_file, "/h/.config/gavel/config.toml");
+    EXPECT_EQ(search_paths_of("h", "").clusters_file, "");
 }
 
 TEST(NamedClusters, PathsCountFromTheFileAndFromHome) {

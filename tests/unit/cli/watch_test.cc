@@ -439,7 +439,7 @@ TEST_F(Watch, EndsWithASignalThoughNobodyReadsItsOutput) {
     int code = 0;
     {
         const test::FullPipe full(STDOUT_FILENO);
-        Outlet outlet(STDOUT_FILENO);
+        OutputBuffer outlet(STDOUT_FILENO);
         std::ostream out(&outlet);
         // No thread of ours but the tool's is to be hit by it.
         const SignalQueue blocked{SIGTERM};
