@@ -3,7 +3,7 @@
 #include <ostream>
 
 #include "cli/exit_code.h"
-#include "cli/output/text.h"
+#include "cli/common/text.h"
 #include "tls/token.h"
 
 namespace gavel::cli {

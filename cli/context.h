@@ -10,7 +10,7 @@
 #include "cli/exit_code.h"
 #include "cli/client/failure.h"
 #include "cli/client/target.h"
-#include "cli/output/tone.h"
+#include "cli/common/tone.h"
 
 namespace gavel::cli {
 

@@ -7,10 +7,10 @@
 
 #include "base/standard_descriptors.h"
 #include "cli/app.h"
-#include "cli/commands/author.h"
+#include "cli/arguments/author.h"
 #include "cli/exit_code.h"
-#include "cli/output/outlet.h"
-#include "cli/lock/signals.h"
+#include "cli/output/output_buffer.h"
+#include "cli/process/signals.h"
 
 int main(int count, char** arguments) {
     using gavel::cli::Surroundings;

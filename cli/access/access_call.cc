@@ -6,7 +6,7 @@
 #include "base/hex.h"
 #include "cli/client/api_call.h"
 #include "cli/exit_code.h"
-#include "cli/output/text.h"
+#include "cli/common/text.h"
 
 namespace gavel::cli {
 

@@ -9,11 +9,11 @@
 #include "base/hex.h"
 #include "cli/access/access_call.h"
 #include "cli/client/api_call.h"
-#include "cli/commands/commands.h"
+#include "cli/commands.h"
 #include "cli/client/credentials.h"
 #include "cli/exit_code.h"
-#include "cli/doctor/survey.h"
-#include "cli/output/text.h"
+#include "cli/survey/survey.h"
+#include "cli/common/text.h"
 
 namespace gavel::cli {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "cli/access/access_call.h"
 #include "cli/client/api_call.h"
-#include "cli/commands/commands.h"
+#include "cli/commands.h"
 
 namespace gavel::cli {
 namespace {

@@ -13,11 +13,11 @@
 
 #include "cli/client/api_call.h"
 #include "cli/files/atomic_file.h"
-#include "cli/commands/commands.h"
+#include "cli/commands.h"
 #include "cli/exit_code.h"
 #include "cli/client/named_clusters.h"
 #include "cli/output/render.h"
-#include "cli/output/text.h"
+#include "cli/common/text.h"
 #include "tls/token.h"
 
 namespace gavel::cli {

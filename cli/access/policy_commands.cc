@@ -4,7 +4,7 @@
 
 #include "cli/access/access_call.h"
 #include "cli/client/api_call.h"
-#include "cli/commands/commands.h"
+#include "cli/commands.h"
 #include "cli/arguments/options.h"
 #include "cli/files/saved_json.h"
 

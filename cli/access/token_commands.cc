@@ -10,11 +10,11 @@
 #include "cli/access/access_call.h"
 #include "cli/client/api_call.h"
 #include "cli/files/atomic_file.h"
-#include "cli/commands/commands.h"
-#include "cli/arguments/duration.h"
+#include "cli/commands.h"
+#include "cli/common/duration.h"
 #include "cli/exit_code.h"
 #include "cli/arguments/options.h"
-#include "cli/output/text.h"
+#include "cli/common/text.h"
 #include "tls/token.h"
 
 namespace gavel::cli {

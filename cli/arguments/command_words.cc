@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "cli/output/text.h"
+#include "cli/common/text.h"
 
 namespace gavel::cli {
 namespace {

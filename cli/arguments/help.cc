@@ -4,7 +4,7 @@
 #include <array>
 #include <utility>
 
-#include "cli/output/text.h"
+#include "cli/common/text.h"
 
 namespace gavel::cli {
 namespace {

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "cli/arguments/duration.h"
+#include "cli/common/duration.h"
 
 namespace gavel::cli {
 

@@ -8,7 +8,7 @@
 #include "base/hex.h"
 #include "base/utf8.h"
 #include "cli/client/endpoint.h"
-#include "cli/client/json.h"
+#include "cli/common/json.h"
 #include "cli/output/render.h"
 
 namespace gavel::cli {

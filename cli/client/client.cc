@@ -6,7 +6,7 @@
 
 #include "base/invariant.h"
 #include "cli/client/credentials.h"
-#include "cli/output/text.h"
+#include "cli/common/text.h"
 #include "net/resolver.h"
 
 namespace gavel::cli {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "cli/arguments/complaint.h"
+#include "cli/common/complaint.h"
 #include "cli/client/endpoint.h"
 #include "cli/client/token_file.h"
 #include "net/http_client.h"

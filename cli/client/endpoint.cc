@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "cli/output/text.h"
+#include "cli/common/text.h"
 #include "net/local_socket.h"
 
 namespace gavel::cli {

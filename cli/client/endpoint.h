@@ -7,7 +7,7 @@
 
 #include "base/address.h"
 #include "base/result.h"
-#include "cli/arguments/complaint.h"
+#include "cli/common/complaint.h"
 
 namespace gavel::cli {
 

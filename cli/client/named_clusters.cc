@@ -11,7 +11,7 @@
 
 #include "cli/files/atomic_file.h"
 #include "cli/files/input.h"
-#include "cli/output/text.h"
+#include "cli/common/text.h"
 #include "tls/pem.h"
 #include "tls/text_encoding.h"
 #include "tls/token.h"

@@ -1,8 +1,8 @@
 #include "cli/client/target.h"
 
 #include "cli/client/named_clusters.h"
-#include "cli/client/own_socket.h"
-#include "cli/output/text.h"
+#include "cli/client/default_socket.h"
+#include "cli/common/text.h"
 
 namespace gavel::cli {
 namespace {

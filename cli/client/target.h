@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "cli/arguments/complaint.h"
+#include "cli/common/complaint.h"
 #include "cli/client/credentials.h"
 
 // These functions choose the cluster to connect to. docs/cli.md gives the order of precedence.

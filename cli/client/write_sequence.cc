@@ -5,7 +5,7 @@
 #include <chrono>
 #include <nlohmann/json.hpp>
 
-#include "cli/client/json.h"
+#include "cli/common/json.h"
 
 namespace gavel::cli {
 

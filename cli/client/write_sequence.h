@@ -4,9 +4,9 @@
 #include <string>
 #include <string_view>
 
-#include "cli/lock/boot_clock.h"
+#include "cli/common/boot_clock.h"
 #include "cli/client/failure.h"
-#include "cli/output/text.h"
+#include "cli/common/text.h"
 
 namespace gavel::cli {
 

@@ -7,14 +7,14 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
-#include "cli/commands/cert_folder.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/cert_directory.h"
+#include "cli/commands.h"
 #include "cli/exit_code.h"
 #include "cli/arguments/options.h"
 #include "cli/files/pem_file.h"
 #include "cli/output/render.h"
-#include "cli/output/rfc3339.h"
-#include "cli/output/text.h"
+#include "cli/common/rfc3339.h"
+#include "cli/common/text.h"
 
 namespace gavel::cli {
 namespace {

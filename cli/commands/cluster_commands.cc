@@ -5,7 +5,7 @@
 #include <ostream>
 
 #include "cli/client/api_call.h"
-#include "cli/commands/commands.h"
+#include "cli/commands.h"
 #include "cli/exit_code.h"
 #include "cli/output/render.h"
 

@@ -7,18 +7,18 @@
 
 #include "base/hex.h"
 #include "cli/client/api_call.h"
-#include "cli/commands/author.h"
-#include "cli/commands/commands.h"
-#include "cli/arguments/complaint.h"
-#include "cli/commands/content_type.h"
+#include "cli/arguments/author.h"
+#include "cli/commands.h"
+#include "cli/common/complaint.h"
+#include "cli/common/content_type.h"
 #include "cli/exit_code.h"
 #include "cli/commands/guard.h"
 #include "cli/arguments/hints.h"
 #include "cli/files/input.h"
-#include "cli/output/odd_names.h"
+#include "cli/common/consul_names.h"
 #include "cli/arguments/options.h"
 #include "cli/output/render.h"
-#include "cli/output/text.h"
+#include "cli/common/text.h"
 
 namespace gavel::cli {
 

@@ -9,14 +9,14 @@
 #include "base/address.h"
 #include "base/hex.h"
 #include "cli/client/api_call.h"
-#include "cli/commands/author.h"
-#include "cli/commands/commands.h"
+#include "cli/arguments/author.h"
+#include "cli/commands.h"
 #include "cli/client/endpoint.h"
 #include "cli/exit_code.h"
 #include "cli/arguments/hints.h"
 #include "cli/arguments/options.h"
 #include "cli/output/render.h"
-#include "cli/output/text.h"
+#include "cli/common/text.h"
 
 namespace gavel::cli {
 

@@ -19,11 +19,11 @@
 #include <vector>
 
 #include "cli/client/api_call.h"
-#include "cli/lock/child.h"
+#include "cli/process/child.h"
 #include "cli/exit_code.h"
-#include "cli/client/json.h"
+#include "cli/common/json.h"
 #include "cli/output/render.h"
-#include "cli/lock/signals.h"
+#include "cli/process/signals.h"
 
 namespace gavel::cli {
 

@@ -1,7 +1,7 @@
 #include <CLI/CLI.hpp>
 #include <memory>
 
-#include "cli/commands/commands.h"
+#include "cli/commands.h"
 #include "cli/exit_code.h"
 #include "cli/commands/playground.h"
 

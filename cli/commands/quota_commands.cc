@@ -8,7 +8,7 @@
 
 #include "base/hex.h"
 #include "cli/client/api_call.h"
-#include "cli/commands/commands.h"
+#include "cli/commands.h"
 #include "cli/exit_code.h"
 #include "cli/arguments/options.h"
 #include "cli/output/render.h"

@@ -5,8 +5,8 @@
 
 #include "base/hex.h"
 #include "cli/client/api_call.h"
-#include "cli/commands/commands.h"
-#include "cli/arguments/complaint.h"
+#include "cli/commands.h"
+#include "cli/common/complaint.h"
 #include "cli/exit_code.h"
 #include "cli/output/render.h"
 #include "cli/files/saved_json.h"

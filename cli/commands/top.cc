@@ -9,7 +9,7 @@
 #include "base/invariant.h"
 #include "cli/doctor/diagnosis.h"
 #include "cli/output/render.h"
-#include "cli/output/text.h"
+#include "cli/common/text.h"
 
 namespace gavel::cli {
 

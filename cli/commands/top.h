@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/doctor/survey.h"
-#include "cli/output/tone.h"
+#include "cli/survey/survey.h"
+#include "cli/common/tone.h"
 
 namespace gavel::cli {
 

@@ -3,13 +3,13 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/client/api_call.h"
-#include "cli/commands/author.h"
-#include "cli/commands/commands.h"
+#include "cli/arguments/author.h"
+#include "cli/commands.h"
 #include "cli/exit_code.h"
 #include "cli/commands/guard.h"
 #include "cli/output/render.h"
 #include "cli/files/saved_json.h"
-#include "cli/output/text.h"
+#include "cli/common/text.h"
 
 namespace gavel::cli {
 

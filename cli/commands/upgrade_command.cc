@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "cli/client/api_call.h"
-#include "cli/commands/commands.h"
+#include "cli/commands.h"
 #include "cli/exit_code.h"
-#include "cli/client/json.h"
+#include "cli/common/json.h"
 #include "cli/output/render.h"
 
 namespace gavel::cli {

@@ -10,12 +10,12 @@
 
 #include "base/hex.h"
 #include "cli/client/client.h"
-#include "cli/commands/commands.h"
+#include "cli/commands.h"
 #include "cli/doctor/diagnosis.h"
-#include "cli/arguments/duration.h"
+#include "cli/common/duration.h"
 #include "cli/exit_code.h"
 #include "cli/output/holders.h"
-#include "cli/client/json.h"
+#include "cli/common/json.h"
 #include "cli/arguments/options.h"
 #include "cli/output/render.h"
 

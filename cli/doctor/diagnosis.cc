@@ -4,11 +4,11 @@
 #include <set>
 
 #include "alarms/queries.h"
-#include "cli/arguments/duration.h"
+#include "cli/common/duration.h"
 #include "cli/client/endpoint.h"
-#include "cli/restart/restart_diagnosis.h"
-#include "cli/output/text.h"
-#include "cli/doctor/wire_diagnosis.h"
+#include "cli/doctor/restart_diagnosis.h"
+#include "cli/common/text.h"
+#include "cli/doctor/tls_diagnosis.h"
 
 namespace gavel::cli {
 

@@ -5,12 +5,12 @@
 
 #include "alarms/catalogue.h"
 #include "cli/client/client.h"
-#include "cli/commands/commands.h"
+#include "cli/commands.h"
 #include "cli/doctor/diagnosis.h"
 #include "cli/exit_code.h"
 #include "cli/output/render.h"
-#include "cli/output/text.h"
-#include "cli/doctor/wire_diagnosis.h"
+#include "cli/common/text.h"
+#include "cli/doctor/tls_diagnosis.h"
 
 namespace gavel::cli {
 

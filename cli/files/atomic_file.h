@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "cli/arguments/complaint.h"
+#include "cli/common/complaint.h"
 
 namespace gavel::cli {
 

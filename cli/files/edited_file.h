@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "cli/arguments/complaint.h"
+#include "cli/common/complaint.h"
 
 namespace gavel::cli {
 

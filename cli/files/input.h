@@ -3,7 +3,7 @@
 #include <optional>
 #include <string>
 
-#include "cli/arguments/complaint.h"
+#include "cli/common/complaint.h"
 
 namespace gavel::cli {
 

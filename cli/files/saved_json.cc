@@ -5,7 +5,7 @@
 
 #include "base/utf8.h"
 #include "cli/files/input.h"
-#include "cli/client/json.h"
+#include "cli/common/json.h"
 #include "tls/text_encoding.h"
 
 namespace gavel::cli {

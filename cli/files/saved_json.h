@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "cli/arguments/complaint.h"
+#include "cli/common/complaint.h"
 #include "cli/files/input.h"
 
 namespace gavel::cli {

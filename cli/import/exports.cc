@@ -5,7 +5,7 @@
 #include "base/base64.h"
 #include "cli/import/source.h"
 #include "cli/files/saved_json.h"
-#include "cli/output/text.h"
+#include "cli/common/text.h"
 
 namespace gavel::cli {
 namespace {

@@ -1,8 +1,8 @@
 // This file implements `gavel import`.
 #include <CLI/CLI.hpp>
 
-#include "cli/commands/commands.h"
-#include "cli/import/present.h"
+#include "cli/commands.h"
+#include "cli/import/existing_keys.h"
 #include "cli/import/writer.h"
 #include "cli/arguments/options.h"
 #include "cli/output/render.h"

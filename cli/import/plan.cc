@@ -2,7 +2,7 @@
 
 #include <optional>
 #include "base/utf8.h"
-#include "cli/output/odd_names.h"
+#include "cli/common/consul_names.h"
 
 namespace gavel::cli {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "base/address.h"
 #include "base/result.h"
-#include "cli/arguments/complaint.h"
+#include "cli/common/complaint.h"
 
 // These functions read the keys of another service for `gavel import`.
 namespace gavel::cli {

@@ -4,9 +4,9 @@
 #include "base/base64.h"
 #include "base/hex.h"
 #include "cli/client/api_call.h"
-#include "cli/commands/content_type.h"
-#include "cli/import/refusals.h"
-#include "cli/client/json.h"
+#include "cli/common/content_type.h"
+#include "cli/import/consul_errors.h"
+#include "cli/common/json.h"
 #include "cli/output/render.h"
 
 namespace gavel::cli {

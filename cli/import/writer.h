@@ -3,7 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
-#include "cli/commands/author.h"
+#include "cli/arguments/author.h"
 #include "cli/client/client.h"
 #include "cli/context.h"
 #include "cli/import/plan.h"

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "cli/arguments/duration.h"
+#include "cli/common/duration.h"
 
 namespace gavel::cli {
 

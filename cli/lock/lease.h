@@ -2,7 +2,7 @@
 
 #include <chrono>
 
-#include "cli/lock/boot_clock.h"
+#include "cli/common/boot_clock.h"
 
 namespace gavel::cli {
 

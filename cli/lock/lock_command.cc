@@ -15,19 +15,19 @@
 #include <system_error>
 
 #include "cli/client/api_call.h"
-#include "cli/commands/author.h"
-#include "cli/lock/break_lookout.h"
-#include "cli/lock/child.h"
-#include "cli/commands/commands.h"
-#include "cli/arguments/duration.h"
+#include "cli/arguments/author.h"
+#include "cli/lock/break_detector.h"
+#include "cli/process/child.h"
+#include "cli/commands.h"
+#include "cli/common/duration.h"
 #include "cli/exit_code.h"
 #include "cli/lock/lock_wait.h"
 #include "cli/arguments/options.h"
 #include "cli/output/render.h"
 #include "cli/lock/session_keeper.h"
-#include "cli/lock/signals.h"
+#include "cli/process/signals.h"
 #include "cli/lock/supervisor.h"
-#include "cli/output/text.h"
+#include "cli/common/text.h"
 
 namespace gavel::cli {
 

@@ -6,7 +6,7 @@
 #include <thread>
 #include <vector>
 
-#include "cli/lock/break_lookout.h"
+#include "cli/lock/break_detector.h"
 #include "cli/client/client.h"
 #include "cli/lock/lease.h"
 

@@ -10,10 +10,10 @@
 #include <chrono>
 
 #include "base/invariant.h"
-#include "cli/arguments/duration.h"
+#include "cli/common/duration.h"
 #include "cli/exit_code.h"
-#include "cli/lock/stop_sentry.h"
-#include "cli/lock/warden.h"
+#include "cli/lock/resume_monitor.h"
+#include "cli/lock/child_watchdog.h"
 
 namespace gavel::cli {
 

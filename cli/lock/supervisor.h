@@ -3,12 +3,12 @@
 #include <iosfwd>
 #include <string>
 
-#include "cli/lock/child.h"
+#include "cli/process/child.h"
 #include "cli/lock/jeopardy.h"
 #include "cli/lock/lease.h"
-#include "cli/output/messages.h"
+#include "cli/output/message_queue.h"
 #include "cli/lock/session_keeper.h"
-#include "cli/lock/signals.h"
+#include "cli/process/signals.h"
 
 namespace gavel::cli {
 

@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/output/render.h"
-#include "cli/output/text.h"
+#include "cli/common/text.h"
 
 namespace gavel::cli {
 

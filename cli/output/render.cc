@@ -5,8 +5,8 @@
 #include <ostream>
 #include <utility>
 
-#include "cli/client/json.h"
-#include "cli/output/text.h"
+#include "cli/common/json.h"
+#include "cli/common/text.h"
 
 namespace gavel::cli {
 

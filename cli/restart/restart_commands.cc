@@ -5,13 +5,13 @@
 #include <nlohmann/json.hpp>
 #include <ostream>
 
-#include "cli/commands/commands.h"
+#include "cli/commands.h"
 #include "cli/exit_code.h"
 #include "cli/arguments/options.h"
 #include "cli/output/render.h"
-#include "cli/restart/obstacles.h"
-#include "cli/restart/restart_in_turn.h"
-#include "cli/output/text.h"
+#include "cli/survey/stop_safety.h"
+#include "cli/restart/rolling_restart.h"
+#include "cli/common/text.h"
 
 namespace gavel::cli {
 namespace {

@@ -3,8 +3,8 @@
 find_package(GTest 1.12 REQUIRED)
 file(GLOB targets CONFIGURE_DEPENDS *.cc)
 set(borrowed
-  cli/client/credentials.cc cli/arguments/duration.cc cli/client/endpoint.cc cli/files/input.cc cli/client/json.cc
-  cli/output/rfc3339.cc cli/files/saved_json.cc cli/client/sse.cc cli/output/text.cc cli/client/token_file.cc core/membership/roster.cc
+  cli/client/credentials.cc cli/common/duration.cc cli/client/endpoint.cc cli/files/input.cc cli/common/json.cc
+  cli/common/rfc3339.cc cli/files/saved_json.cc cli/client/sse.cc cli/common/text.cc cli/client/token_file.cc core/membership/roster.cc
   daemon/startup/bootstrap.cc daemon/config/options.cc daemon/node/backup.cc daemon/peers/frame.cc
   daemon/undecodable.cc)
 set(helpers api/contract.cc api/desk.cc api/fake_gateway.cc persistence/scratch.cc

@@ -4,7 +4,7 @@
 
 #include "cli/exit_code.h"
 #include "cli/output/render.h"
-#include "cli/output/text.h"
+#include "cli/common/text.h"
 #include "tests/unit/cli/run.h"
 
 namespace gavel::cli {

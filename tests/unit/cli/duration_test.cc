@@ -1,4 +1,4 @@
-#include "cli/arguments/duration.h"
+#include "cli/common/duration.h"
 
 #include <gtest/gtest.h>
 

@@ -12,7 +12,7 @@
 #include <functional>
 #include <sstream>
 
-#include "cli/commands/content_type.h"
+#include "cli/common/content_type.h"
 #include "cli/files/edited_file.h"
 #include "cli/exit_code.h"
 #include "tests/unit/cli/fake_server.h"

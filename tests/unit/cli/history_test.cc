@@ -2,7 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "cli/commands/author.h"
+#include "cli/arguments/author.h"
 #include "cli/exit_code.h"
 #include "cli/output/text_diff.h"
 #include "tests/unit/cli/fake_server.h"

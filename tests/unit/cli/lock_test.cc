@@ -20,7 +20,7 @@
 #include <thread>
 
 #include "cli/exit_code.h"
-#include "cli/output/outlet.h"
+#include "cli/output/output_buffer.h"
 #include "tests/unit/cli/fake_server.h"
 #include "tests/unit/cli/full_pipe.h"
 #include "tests/unit/cli/run.h"

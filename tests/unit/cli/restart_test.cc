@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 
-#include "cli/restart/obstacles.h"
-#include "cli/restart/restart_diagnosis.h"
+#include "cli/survey/stop_safety.h"
+#include "cli/doctor/restart_diagnosis.h"
 #include "tests/support/alarms.h"
 #include "tests/unit/cli/surveyed.h"
 

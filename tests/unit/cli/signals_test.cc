@@ -1,4 +1,4 @@
-#include "cli/lock/signals.h"
+#include "cli/process/signals.h"
 
 #include <gmock/gmock.h>
 #include <unistd.h>

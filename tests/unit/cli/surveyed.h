@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/doctor/survey.h"
+#include "cli/survey/survey.h"
 
 namespace gavel::cli::test {
 

@@ -1,4 +1,4 @@
-#include "cli/output/text.h"
+#include "cli/common/text.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "cli/output/tone.h"
+#include "cli/common/tone.h"
 
 #include <gmock/gmock.h>
 

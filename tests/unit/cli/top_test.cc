@@ -8,8 +8,8 @@
 #include <thread>
 
 #include "cli/exit_code.h"
-#include "cli/lock/signals.h"
-#include "cli/output/text.h"
+#include "cli/process/signals.h"
+#include "cli/common/text.h"
 #include "tests/support/alarms.h"
 #include "tests/unit/cli/fake_server.h"
 #include "tests/unit/cli/run.h"

@@ -10,8 +10,8 @@
 #include <thread>
 
 #include "cli/exit_code.h"
-#include "cli/output/outlet.h"
-#include "cli/lock/signals.h"
+#include "cli/output/output_buffer.h"
+#include "cli/process/signals.h"
 #include "tests/unit/cli/fake_server.h"
 #include "tests/unit/cli/full_pipe.h"
 #include "tests/unit/cli/run.h"

@@ -1,0 +1,484 @@
+#include "cli/survey/survey.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <thread>
+#include <tuple>
+
+#include "alarms/catalogue.h"
+#include "alarms/legacy/released_texts.h"
+#include "cli/client/api_call.h"
+#include "cli/client/credentials.h"
+#include "cli/common/duration.h"
+#include "cli/common/rfc3339.h"
+#include "cli/common/text.h"
+
+namespace gavel::cli {
+
+namespace {
+
+using nlohmann::json;
+using std::chrono::milliseconds;
+using std::chrono::system_clock;
+
+// No cluster has more members, nor anybody reason to give more endpoints.
+constexpr std::size_t asked_max = 32;
+
+std::uint64_t number(const json& object, const char* member) {
+    const auto found = object.find(member);
+    return found != object.end() && found->is_number_unsigned() ? found->get<std::uint64_t>() : 0;
+}
+
+std::string text(const json& object, const char* member) {
+    const auto found = object.find(member);
+    return found != object.end() && found->is_string() ? found->get<std::string>() : "";
+}
+
+bool flag(const json& object, const char* member, bool otherwise) {
+    const auto found = object.find(member);
+    return found != object.end() && found->is_boolean() ? found->get<bool>() : otherwise;
+}
+
+// An empty one where the member is missing, or of another type than `empty`.
+json part(const json& object, const char* member, const json& empty) {
+    const auto found = object.find(member);
+    return found != object.end() && found->type() == empty.type() ? *found : empty;
+}
+
+std::vector<std::string> texts(const json& object, const char* member) {
+    std::vector<std::string> all;
+    for (const auto& each : part(object, member, json::array())) {
+        if (each.is_string()) all.push_back(each.get<std::string>());
+    }
+    return all;
+}
+
+PortStatus port_from(const json& document, const char* name) {
+    const json told = part(part(document, "tls", json::object()), name, json::object());
+    if (told.empty()) return {};
+    PortStatus port{.mode = text(told, "mode"), .plain = texts(told, "plain")};
+    for (const auto& each : part(told, "authorities", json::array())) {
+        port.authorities.push_back({text(each, "subject"), text(each, "sha256"),
+                                    text(each, "begins"), texts(each, "used_by")});
+    }
+    port.needs_certificate = flag(told, "needs_certificate", false);
+    if (const auto watched = parse_duration(text(document["tls"], "watched")))
+        port.watched = *watched;
+    return port;
+}
+
+Alarm alarm_from(const json& object) {
+    const auto code = alarm_code_named(text(object, "code"));
+    Alarm alarm = make_alarm(code.value_or(AlarmCode::unknown));
+    alarm.severity = severity_named(text(object, "severity")).value_or(alarm.severity);
+    if (definition_of(alarm.code).scope == AlarmScope::peer)
+        alarm.member = static_cast<std::uint16_t>(number(object, "member_id"));
+    const json values = part(object, "values", json::object());
+    for (const auto& [name, value] : values.items()) {
+        if (value.is_number_unsigned()) alarm.values.emplace(name, value.get<std::uint64_t>());
+        if (value.is_string()) alarm.values.emplace(name, value.get<std::string>());
+    }
+    if (!code) alarm.values = {{"text", text(object, "message")}};  // A later version has added it.
+    return alarm;
+}
+
+std::vector<Alarm> alarms_from(const json& document) {
+    std::vector<Alarm> alarms;
+    if (document.contains("active_alarms")) {
+        for (const auto& each : part(document, "active_alarms", json::array()))
+            alarms.push_back(alarm_from(each));
+    } else {
+        for (const auto& each : texts(document, "alarms"))
+            alarms.push_back(legacy::parse_released_text(each));
+    }
+    return alarms;
+}
+
+MemberStatus status_from(const json& document) {
+    MemberStatus status{.id = number(document, "member_id"),
+                        .name = text(document, "name"),
+                        .role = text(document, "role"),
+                        .leader = number(document, "leader_id"),
+                        .ballot = number(document, "ballot"),
+                        .applied = number(document, "applied"),
+                        .chosen = number(document, "chosen"),
+                        .epoch = number(document, "epoch"),
+                        .alpha = number(document, "alpha"),
+                        .cluster = text(document, "cluster_id"),
+                        .version = text(document, "version"),
+                        .ready = flag(document, "ready", true),
+                        .is_bootstrapping = flag(document, "founding", false),
+                        .sessions = number(document, "sessions"),
+                        .keys = number(document, "keys"),
+                        .key_bytes = number(document, "key_bytes"),
+                        .waiting = number(document, "waiting"),
+                        .watches = number(document, "watches"),
+                        .log_bytes = number(document, "log_bytes"),
+                        .log_bytes_max = number(document, "log_bytes_max"),
+                        .state_bytes = number(document, "state_bytes"),
+                        .state_bytes_max = number(document, "state_bytes_max"),
+                        .elections = number(document, "elections"),
+                        .commits = number(document, "commits"),
+                        .proposals = number(document, "proposals"),
+                        .reads = number(document, "reads")};
+    status.level = std::max(status.level, number(document, "format_level"));
+    status.newest_level = std::max(status.newest_level, number(document, "newest_level"));
+    status.marked_level = std::max(status.marked_level, number(document, "marked_level"));
+    status.compared = number(document, "compared");
+    status.boot = number(document, "boot");
+    status.alarms = alarms_from(document);
+    if (const auto access = document.find("access");
+        access != document.end() && access->is_object()) {
+        status.access = {.is_on = true,
+                         .is_narrowed = flag(*access, "narrowed", false),
+                         .refusals = number(*access, "refusals"),
+                         .anonymous_addresses = texts(*access, "anonymous_addresses")};
+    }
+    status.clients = port_from(document, "clients");
+    status.peers = port_from(document, "peers");
+    return status;
+}
+
+KnownMember member_from(const json& object) {
+    KnownMember member{.id = number(object, "member_id"),
+                       .name = text(object, "name"),
+                       .voter = text(object, "role") == "voter",
+                       .wants_vote = flag(object, "wants_vote", false),
+                       .client_address = text(object, "client_address")};
+    const auto lag = object.find("lag");
+    if (lag != object.end() && lag->is_number_unsigned()) member.lag = number(object, "lag");
+    const auto contact = parse_duration(text(object, "last_contact"));
+    if (contact) member.last_contact = *contact;
+    member.newest_level = number(object, "newest_level");
+    if (object.contains("compared")) member.compared = number(object, "compared");
+    member.is_connected = flag(object, "connected", true);
+    if (const auto ids = object.find("unheard_by"); ids != object.end()) {
+        for (const json& id : *ids) {
+            if (id.is_number_unsigned()) member.unheard_by.push_back(id.get<std::uint64_t>());
+        }
+    }
+    return member;
+}
+
+// The member's clock was read at some time between sending and receiving.
+void compare_clocks(const json& document, system_clock::time_point sent,
+                    system_clock::time_point received, Asked& asked) {
+    const auto time = parse_rfc3339(text(document, "time"));
+    if (!time) return;
+    const auto half = (received - sent) / 2;
+    asked.clock_ahead = std::chrono::duration_cast<milliseconds>(*time - (sent + half));
+    asked.clock_error = std::chrono::ceil<milliseconds>(half) + milliseconds{1};
+}
+
+bool is_misaddressed(const Failure& failure) {
+    const bool is_refusal = failure.status != 0 && failure.status < 500;
+    return is_refusal || failure.is_foreign || failure.is_barred ||
+           failure.mismatch != Failure::Mismatch::none || failure.code == "bad-file";
+}
+
+bool is_list_of_another(const json& list, std::uint64_t member) {
+    if (const std::uint64_t owner = number(list, "member_id")) return owner != member;
+    // An older program does not name itself. It shows its own last contact as 0, as it does that of
+    // one whom it has just heard.
+    bool has_other_owner = false;
+    for (const auto& each : list.value("members", json::array())) {
+        if (!each.is_object() || member_from(each).last_contact != milliseconds{0}) continue;
+        if (number(each, "member_id") == member) return false;
+        has_other_owner = true;
+    }
+    return has_other_owner;
+}
+
+Asked ask_member(const Endpoint& endpoint, bool given, milliseconds patience, int interrupt_fd) {
+    Asked asked{.url = endpoint.url(), .given = given};
+    Client client({endpoint}, interrupt_fd);
+    const auto get = [&](const char* target) {
+        return call_json(client,
+                         {.target = target, .attempt_limit = patience, .patience = patience});
+    };
+    const auto sent = system_clock::now();
+    const auto status = get("/v1/status");
+    const auto received = system_clock::now();
+    if (!status || !status->is_object() || number(*status, "member_id") == 0) {
+        asked.error = status ? "the server is not a Gavel member" : describe(status.error());
+        asked.cause =
+            status ? asked.error
+                   : describe({.code = status.error().code, .detail = status.error().detail});
+        if (!status) asked.mismatch = status.error().mismatch;
+        asked.is_misaddressed = status || is_misaddressed(status.error());
+        asked.has_no_listener = !asked.is_misaddressed && status.error().code == "unreachable" &&
+                                !status.error().out_of_patience;
+        asked.refuses_caller =
+            !status && (status.error().code == "forbidden" || status.error().status == 401);
+        return asked;
+    }
+    asked.status = status_from(*status);
+    asked.status.url = asked.url;
+    compare_clocks(*status, sent, received, asked);
+    const auto get_list = [&] {
+        return call_json(client, {.target = "/v1/members",
+                                  .attempt_limit = patience,
+                                  .patience = asked.status.ready ? patience : milliseconds{0}});
+    };
+    // A balancer may choose a member for each request.
+    constexpr int tries_max = 64;
+    auto members = get_list();
+    for (int tries = 1; tries < tries_max && members && members->is_object() &&
+                        is_list_of_another(*members, asked.status.id);
+         ++tries)
+        members = get_list();
+    asked.lacks_state = !members && members.error().code == "not-ready";
+    if (!members || !members->is_object()) {
+        asked.error =
+            members ? "the server returned an invalid member list" : describe(members.error());
+        return asked;
+    }
+    for (const auto& member : members->value("members", json::array())) {
+        if (!member.is_object()) continue;
+        KnownMember& known = asked.members.emplace_back(member_from(member));
+        // These programs tell and show it within a second. Until then the other may be draining.
+        const bool is_due = std::min(asked.status.newest_level, known.newest_level) >= 5;
+        known.is_ready = flag(member, "ready", !is_due || known.id == asked.status.id);
+    }
+    asked.has_pending = !members->value("pending", json::array()).empty();
+    return asked;
+}
+
+// A member that prefers TLS tells its plain address. Asked there, it would name this tool as a
+// client that still has to move.
+Asked ask_securely(const Endpoint& endpoint, milliseconds patience, int interrupt_fd) {
+    Endpoint secure = endpoint;
+    secure.is_secure = true;
+    Asked asked = ask_member(secure, false, patience, interrupt_fd);
+    if (endpoint.is_secure || asked.mismatch != Failure::Mismatch::no_tls) return asked;
+    return ask_member(endpoint, false, patience, interrupt_fd);
+}
+
+// Null: the member did not refuse lately, or has gone since.
+// A member that denied a request is only probed for liveness during the next minute, so that
+// repeated surveys do not fill its audit log.
+const Asked* lasting_refusal(Endpoint endpoint, const Survey& last, milliseconds patience,
+                             int interrupt_fd) {
+    for (const Asked& asked : last.asked) {
+        const auto place = parse_endpoint(asked.url);
+        if (!asked.refuses_caller || !place || !place->is_at(endpoint)) continue;
+        if (std::chrono::steady_clock::now() - asked.at > std::chrono::minutes(1)) break;
+        endpoint.is_secure = place->is_secure;
+        Client client({endpoint}, interrupt_fd);
+        const auto alive = client.call(
+            {.target = "/livez", .attempt_limit = patience, .patience = milliseconds{0}});
+        return alive ? &asked : nullptr;
+    }
+    return nullptr;
+}
+
+// The program of level 1 does not know the route, and tells nothing.
+void ask_who_is_apart(const Endpoint& endpoint, milliseconds patience, int interrupt_fd,
+                      Survey& survey) {
+    Client client({endpoint}, interrupt_fd);
+    const auto health = call_json(
+        client, {.target = "/v1/health", .attempt_limit = patience, .patience = milliseconds{0}});
+    if (!health || !health->is_object()) return;
+    if (health->contains("alive")) survey.alive_told = number(*health, "alive");
+    const auto& members = survey.best()->members;
+    // Through a balancer it may be one of the two. That one knows only whom it does not hear.
+    const std::uint64_t teller = number(*health, "member_id");
+    const auto is_heard = [&members](std::uint64_t id) {
+        const auto member = std::ranges::find(members, id, &KnownMember::id);
+        return member != members.end() && member->is_heard();
+    };
+    for (const auto& member : health->value("members", json::array())) {
+        if (!member.is_object() || teller == survey.best()->status.id) continue;
+        const std::uint64_t id = number(member, "member_id");
+        if (!flag(member, "heard", true) && is_heard(id) && is_heard(teller))
+            survey.apart.emplace(std::minmax(teller, id));
+    }
+    for (const auto& finding : health->value("findings", json::array())) {
+        if (!finding.is_object() || text(finding, "code") != "members-apart") continue;
+        for (const KnownMember& one : members) {
+            for (const KnownMember& other : members) {
+                if (text(finding, "who") == one.name + ", " + other.name)
+                    survey.apart.emplace(std::minmax(one.id, other.id));
+            }
+        }
+    }
+}
+
+// An address that does not answer belongs to those who name it.
+bool is_of_cluster(const Asked& address, const std::string& cluster,
+                   const std::vector<Asked>& all) {
+    if (address.answered()) return address.status.cluster == cluster;
+    return std::ranges::any_of(all, [&](const Asked& one) {
+        return one.status.cluster == cluster &&
+               std::ranges::any_of(one.members, [&](const KnownMember& member) {
+                   return same_place(member.client_address, address.url);
+               });
+    });
+}
+
+template <class Ask>
+void ask_all(const std::vector<Endpoint>& endpoints, Ask ask, std::vector<Asked>& into) {
+    const std::size_t before = into.size();
+    into.resize(before + endpoints.size());
+    std::vector<std::thread> threads;
+    for (std::size_t i = 0; i < endpoints.size(); ++i) {
+        threads.emplace_back([&, i] { into[before + i] = ask(endpoints[i]); });
+    }
+    for (auto& thread : threads) thread.join();
+}
+
+void add_unasked(const Endpoint& endpoint, const std::vector<Asked>& asked,
+                 std::vector<Endpoint>& endpoints) {
+    const bool known = std::ranges::find(endpoints, endpoint) != endpoints.end() ||
+                       std::ranges::any_of(asked, [&](const Asked& a) {
+                           const auto other = parse_endpoint(a.url);
+                           return other && other->is_at(endpoint);
+                       });
+    if (!known && asked.size() + endpoints.size() < asked_max) endpoints.push_back(endpoint);
+}
+
+Endpoint as_named(Endpoint endpoint, const std::vector<Endpoint>& given) {
+    endpoint.credentials = given.front().credentials;
+    endpoint.is_hearsay = !std::ranges::all_of(given, &Endpoint::is_on_this_machine);
+    return endpoint;
+}
+
+// Whom the answers so far name, and nobody has asked yet.
+std::vector<Endpoint> named_in(const Survey& survey, const std::vector<Endpoint>& given) {
+    std::vector<Endpoint> named;
+    const Asked* best = survey.best();
+    // It has answered at its socket already.
+    const auto would_refuse = [&survey](const KnownMember& member) {
+        return survey.is_by_socket_alone &&
+               std::ranges::any_of(survey.asked, [&](const Asked& one) {
+                   return one.given && one.status.id == member.id &&
+                          (one.status.clients.mode != "off" || one.status.access.is_on);
+               });
+    };
+    for (const auto& each : survey.asked) {
+        // A stranger at a member's address does not lead this tool on to its own cluster.
+        if (!each.given && (best == nullptr || each.status.cluster != best->status.cluster))
+            continue;
+        for (const auto& member : each.members) {
+            if (would_refuse(member)) continue;
+            const auto endpoint = parse_endpoint(member.client_address);
+            // A server does not send this tool to the sockets of the caller's machine.
+            if (!member.client_address.empty() && endpoint && !endpoint->is_socket()) {
+                add_unasked(as_named(*endpoint, given), survey.asked, named);
+            }
+        }
+    }
+    return named;
+}
+
+}  // namespace
+
+const Asked* Survey::best() const {
+    const Asked* best = nullptr;
+    // Ballots and slots of two clusters say nothing about each other.
+    const auto rank = [this](const Asked& each) {
+        const auto endpoints = std::ranges::count_if(asked, [&](const Asked& other) {
+            return other.given && is_of_cluster(other, each.status.cluster, asked);
+        });
+        return std::tuple(endpoints, each.status.role == "leader" ? each.status.ballot : 0,
+                          each.status.applied);
+    };
+    for (const auto& each : asked) {
+        if (each.lacks_state) continue;
+        if (each.answered() && (best == nullptr || rank(*best) < rank(each))) best = &each;
+    }
+    return best;
+}
+
+const Asked* Survey::find(std::uint64_t member) const {
+    const Asked* known = best();
+    const auto found = std::ranges::find_if(asked, [&](const Asked& each) {
+        return each.answered() && each.status.id == member &&
+               each.status.cluster == known->status.cluster;
+    });
+    return found == asked.end() ? nullptr : &*found;
+}
+
+bool Survey::is_hidden(const KnownMember& member) const {
+    if (member.client_address.empty() || find(member.id) != nullptr) return false;
+    const auto answered_there = [&](const Asked& one) {
+        const auto& members = best()->members;
+        return one.answered() && one.status.cluster == best()->status.cluster &&
+               std::ranges::find(members, one.status.id, &KnownMember::id) != members.end() &&
+               same_place(one.url, member.client_address);
+    };
+    const auto answered_elsewhere = [&](const KnownMember& other) {
+        return same_place(other.client_address, member.client_address) && find(other.id) != nullptr;
+    };
+    return std::ranges::any_of(asked, answered_there) ||
+           std::ranges::any_of(best()->members, answered_elsewhere);
+}
+
+bool Survey::cannot_ask(const KnownMember& member) const {
+    return is_hidden(member) || std::ranges::any_of(asked, [&](const Asked& each) {
+               return lacks_files_for(each) && same_place(each.url, member.client_address);
+           });
+}
+
+bool Survey::is_partial() const {
+    const Asked* known = best();
+    const auto is_hidden_one = [this](const KnownMember& member) { return is_hidden(member); };
+    if (known != nullptr && std::ranges::any_of(known->members, is_hidden_one)) return true;
+    return std::ranges::any_of(asked, [&](const Asked& each) { return lacks_files_for(each); });
+}
+
+Survey take_survey_of(const std::vector<Endpoint>& endpoints, milliseconds patience) {
+    Survey survey;
+    ask_all(
+        endpoints, [&](const Endpoint& each) { return ask_member(each, true, patience, -1); },
+        survey.asked);
+    return survey;
+}
+
+Survey take_survey(const std::vector<Endpoint>& endpoints, milliseconds patience, int interrupt_fd,
+                   const Survey& last) {
+    Survey survey;
+    std::vector<Endpoint> given;
+    for (const auto& endpoint : endpoints) add_unasked(endpoint, {}, given);
+    const auto ask_given = [&](const Endpoint& each) {
+        const Asked* refusal = lasting_refusal(each, last, patience, interrupt_fd);
+        return refusal != nullptr ? *refusal : ask_member(each, true, patience, interrupt_fd);
+    };
+    ask_all(given, ask_given, survey.asked);
+
+    survey.is_by_socket_alone = std::ranges::all_of(given, [](const Endpoint& each) {
+        return each.is_socket() && !(each.credentials && each.credentials->has_files());
+    });
+    // A socket has no scheme, so its member tells what the ports speak.
+    const bool is_secure =
+        std::ranges::any_of(given, &Endpoint::is_secure) ||
+        std::ranges::any_of(survey.asked, [](const Asked& each) {
+            return each.url.starts_with("unix:") && each.status.clients.mode != "off";
+        });
+    const auto ask_named = [&](const Endpoint& each) {
+        if (const Asked* refusal = lasting_refusal(each, last, patience, interrupt_fd))
+            return *refusal;
+        return is_secure ? ask_securely(each, patience, interrupt_fd)
+                         : ask_member(each, false, patience, interrupt_fd);
+    };
+    // A member that has restarted knows only the addresses of those whom it has met since.
+    for (auto named = named_in(survey, given); !named.empty(); named = named_in(survey, given))
+        ask_all(named, ask_named, survey.asked);
+    // A newcomer lists no members yet. Its status is worth showing beside the list of another.
+    const bool has_list = survey.best() != nullptr;
+    for (auto& each : survey.asked) {
+        if (has_list && each.lacks_state) each.error.clear();
+    }
+    if (has_list && survey.is_partial()) {
+        const std::string& url = survey.best()->url;
+        const auto as_given = std::ranges::find(given, url, &Endpoint::url);
+        if (as_given != given.end()) {
+            ask_who_is_apart(*as_given, patience, interrupt_fd, survey);
+        } else if (const auto named = parse_endpoint(url)) {
+            ask_who_is_apart(as_named(*named, given), patience, interrupt_fd, survey);
+        }
+    }
+    return survey;
+}
+
+}  // namespace gavel::cli
