@@ -8,7 +8,7 @@ option(GAVEL_FUZZ "Build the fuzzers; see the preset of that name" OFF)
 option(GAVEL_UNITS "Compile the sources of each target as one unit" ON)
 option(GAVEL_STRIP "Install the programs stripped; a packager strips them later" ON)
 
-set(GAVEL_DATE 2026-12-28)  # Of the version, for the manual.
+set(GAVEL_DATE 2026-12-28)  # The man pages show this release date.
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -20,8 +20,8 @@ set(CMAKE_FIND_PACKAGE_PREFER_CONFIG OFF)
 include(cmake/Tools.cmake)
 include(cmake/Dependencies.cmake)
 
-# One target per room; a target links only what the map in docs/architecture.md allows. The dearest
-# rooms stand first, so that no processor waits for a long compilation at the end.
+# Each module is one target, and links only what docs/architecture.md allows. The slowest modules
+# come first, so that the build does not end with one long compilation.
 add_subdirectory(api)
 add_subdirectory(cli)
 add_subdirectory(daemon)

@@ -1,1 +1,1 @@
-gavel_room(alarms gavel-base)
+gavel_module(alarms gavel-base)

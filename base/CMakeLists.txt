@@ -1,2 +1,2 @@
-gavel_room(base Boost::headers PkgConfig::XXHASH)
-gavel_room_private(base CLI11::CLI11)
+gavel_module(base Boost::headers PkgConfig::XXHASH)
+gavel_module_private(base CLI11::CLI11)

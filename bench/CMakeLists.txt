@@ -1,4 +1,4 @@
-# The generator and the bound are to cost as little as they can.
+# The load generator and the baseline server must use as little CPU time as possible.
 add_compile_options(-U_FORTIFY_SOURCE -fno-stack-protector)
 
 add_subdirectory(bound)
@@ -14,6 +14,6 @@ if(NOT NGHTTP2_FOUND)
   return()
 endif()
 
-gavel_room(load gavel-base gavel-asio gavel-tls nlohmann_json::nlohmann_json CLI11::CLI11 PkgConfig::NGHTTP2)
+gavel_module(load gavel-base gavel-asio gavel-tls nlohmann_json::nlohmann_json CLI11::CLI11 PkgConfig::NGHTTP2)
 add_executable(gavel-bench main.cc)
 target_link_libraries(gavel-bench PRIVATE gavel-load)

@@ -1,5 +1,5 @@
-# What `cmake --install` puts where. The manual and what shells read to complete are written by the
-# programs themselves, from the very options that they take.
+# This file defines what `cmake --install` installs. The programs generate their own man pages and
+# shell completions from their options.
 include(GNUInstallDirs)
 
 set(manual ${CMAKE_BINARY_DIR}/manual)
@@ -17,7 +17,7 @@ add_custom_command(OUTPUT ${manual}/written
   DEPENDS gavel gaveld VERBATIM)
 add_custom_target(manual ALL DEPENDS ${manual}/written)
 
-# Programs are installed stripped. `--component symbols` puts their symbols where debuggers look.
+# Programs are installed stripped. `--component symbols` installs their symbols for debuggers.
 set(stripped ${CMAKE_BINARY_DIR}/stripped)
 file(MAKE_DIRECTORY ${stripped})
 foreach(program gavel gaveld)

@@ -1,5 +1,5 @@
-# Runs during `cmake --install`, for only then is the prefix known. The files of systemd/ are written
-# for /usr, and name the installed paths afterwards.
+# This script runs during `cmake --install`, because the prefix is not known earlier. The files in
+# systemd/ are written for /usr, and it replaces their paths with the installed ones.
 
 function(gavel_absolute result folder)
   cmake_path(ABSOLUTE_PATH CMAKE_INSTALL_PREFIX NORMALIZE OUTPUT_VARIABLE prefix)
@@ -32,16 +32,17 @@ function(gavel_install_relocated file into bindir sbindir)
 
   cmake_path(GET file FILENAME name)
   set(installed "$ENV{DESTDIR}${into}/${name}")
-  # This copy makes the folder, and enters the manifest.
+  # This copy creates the directory, and adds the file to the manifest.
   file(INSTALL "${file}" DESTINATION "${into}" PERMISSIONS ${permissions})
-  # A shell may be reading the old script, so a new file takes its place.
+  # A shell may be reading the old script, so the file is replaced rather than overwritten.
   file(WRITE "${installed}.new" "${text}")
   file(CHMOD "${installed}.new" PERMISSIONS ${permissions})
   file(RENAME "${installed}.new" "${installed}")
   set(CMAKE_INSTALL_MANIFEST_FILES "${CMAKE_INSTALL_MANIFEST_FILES}" PARENT_SCOPE)
 endfunction()
 
-# The unit cannot start without its user. Only an install into the running system makes that.
+# The unit cannot start without its user. The user is created only by an installation into the
+# running system.
 function(gavel_make_user)
   find_program(sysusers systemd-sysusers)
   if(sysusers AND "$ENV{DESTDIR}" STREQUAL "" AND CMAKE_INSTALL_PREFIX MATCHES "^/usr(/local)?$")

@@ -1,10 +1,10 @@
-# Compiler cache, linker and warnings, the same for every target of the project.
+# This file configures the compiler cache, the linker and the warnings for all targets.
 find_program(CCACHE ccache)
 if(CCACHE)
-  # It may keep what was compiled with a precompiled header: nobody here looks at __DATE__, or for
-  # macros that a header would have defined. Paths count from the checkout, so another clone's or
-  # work tree's results serve as well. Depend mode saves a run of the preprocessor for each miss.
-  # debhelper sets a locale of its own. A compiler is quicker with its heap on huge pages.
+  # ccache may cache files that use a precompiled header, because no source depends on __DATE__ or
+  # on macros from such a header. Paths are relative to the checkout, so that clones share their
+  # results. Depend mode saves a preprocessor run for each miss. The locale is ignored, because
+  # debhelper sets its own. The compiler is faster with its heap on huge pages.
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env
     CCACHE_SLOPPINESS=pch_defines,time_macros,locale CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}
     CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1 GLIBC_TUNABLES=glibc.malloc.hugetlb=1 ${CCACHE})
@@ -15,14 +15,14 @@ if(MOLD)
   add_link_options(-fuse-ld=mold)
 endif()
 
-# The presets for developers make errors of these; whoever installs is not stopped by them.
+# Only the presets for developers turn these warnings into errors.
 add_compile_options(-Wall -Wextra -Wpedantic -Wconversion)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  # In a unit, plain -Wshadow would forbid a local name because another file has such a constant,
-  # and g++ takes each source for a header whose private types others could see.
+  # In a unity build, plain -Wshadow would reject a local name because another file has a constant
+  # of that name. g++ also treats each source as a header whose private types are visible to others.
   add_compile_options(-Wshadow=local -Wno-subobject-linkage)
-  # g++ spends a seventh of a unit's time collecting its garbage. Where there is memory it begins
-  # later. The switch is not recorded, so that programs of larger and smaller machines are equal.
+  # g++ spends a seventh of its time on garbage collection, which can start later if there is enough
+  # memory. The flag is not recorded, so that the programs are identical on all machines.
   cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
   cmake_host_system_information(RESULT processors QUERY NUMBER_OF_LOGICAL_CORES)
   math(EXPR memory_mib "${memory_mib} / (${processors} + 2)")
@@ -31,12 +31,12 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
     add_compile_options(--param=ggc-min-heapsize=2000000)
   endif()
 else()
-  # With the time in a precompiled header, the cache would never know it again.
+  # A timestamp in a precompiled header would defeat the cache.
   add_compile_options("SHELL:-Xclang -fno-pch-timestamp")
 endif()
 
-# No path of this machine gets into a program. The compiler cache hands over relative paths, so they
-# are mapped to the same names. The last map that fits wins.
+# Programs contain no path of the build machine. ccache passes relative paths, so these are mapped
+# to the same names. The last matching map applies.
 file(RELATIVE_PATH sources_from_build ${CMAKE_BINARY_DIR} ${CMAKE_SOURCE_DIR}/cmake)
 string(REGEX REPLACE "cmake$" "" sources_from_build ${sources_from_build})
 add_compile_options(-ffile-prefix-map=${sources_from_build}= -ffile-prefix-map=${CMAKE_SOURCE_DIR}/=
@@ -45,9 +45,9 @@ add_compile_options(-ffile-prefix-map=${sources_from_build}= -ffile-prefix-map=$
 add_link_options(-Wl,--as-needed)
 include_directories(${CMAKE_SOURCE_DIR})
 
-# gavel_sources(TARGET FILES...): compiles the files as one unit, or each by itself without
-# GAVEL_UNITS. Most of a file's time goes into headers and templates, and a unit pays for them once.
-# CMake's own unity build would write absolute paths, so that no other clone could use the cache.
+# gavel_sources(TARGET FILES...) compiles the files as one unit, or separately without GAVEL_UNITS.
+# Headers and templates take most of the time, and a unit compiles them only once. CMake's own unity
+# build would write absolute paths, so other clones could not use the cache.
 function(gavel_sources target)
   if(NOT GAVEL_UNITS)
     target_sources(${target} PRIVATE ${ARGN})
@@ -63,9 +63,9 @@ function(gavel_sources target)
   target_sources(${target} PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/${target}.cc)
 endfunction()
 
-# gavel_room(NAME LINKS...): a static library of every source in this folder and below, but for
-# folders with a CMakeLists.txt. The build re-checks the sources, so a new file needs no change here.
-function(gavel_room name)
+# gavel_module(NAME LINKS...) builds a static library from all sources in this directory and below,
+# except for directories with their own CMakeLists.txt. The build finds new files automatically.
+function(gavel_module name)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
   list(FILTER sources EXCLUDE REGEX "(/main|_test)\\.cc$")
   file(GLOB others RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */CMakeLists.txt)
@@ -78,10 +78,12 @@ function(gavel_room name)
   gavel_precompile(gavel-${name})
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND name MATCHES "^(api|core|daemon|paxos|persistence|proto|statemachine)$")
     target_compile_options(gavel-${name} PRIVATE -fno-plt)
-    # A unit uses up the growth that g++ allows for inlining. Even string_view::substr() stays a call then.
+    # A unity build exhausts g++'s default budget for inlining. Even string_view::substr() would
+    # then remain a call.
     target_compile_options(gavel-${name} PRIVATE --param=inline-unit-growth=300)
-    # The program still runs on any x86-64. Tuned for none, g++ clears small objects with `rep stos`,
-    # which is slow to begin. Many Intel servers decode a jump across 32 bytes anew each time.
+    # The program still runs on any x86-64. With generic tuning, g++ clears small objects with `rep
+    # stos`, which starts slowly. Many Intel servers cannot cache a jump that crosses a 32-byte
+    # boundary.
     if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64 AND NOT CMAKE_CXX_FLAGS MATCHES "-m(arch|tune)=")
       target_compile_options(gavel-${name} PRIVATE -mtune=skylake -Wa,-mbranches-within-32B-boundaries)
     endif()
@@ -89,13 +91,13 @@ function(gavel_room name)
   target_link_libraries(gavel-${name} PUBLIC ${ARGN})
 endfunction()
 
-# What only a room's own sources may see.
-function(gavel_room_private name)
+# gavel_module_private(NAME LINKS...) links libraries that only the module's own sources may use.
+function(gavel_module_private name)
   target_link_libraries(gavel-${name} PRIVATE ${ARGN})
 endfunction()
 
-# Headers of libraries that most sources of a target include and that take longer than the source
-# itself: compiled once for the target. Sources go on including what they use. A unit needs none.
+# gavel_precompile(TARGET HEADERS...) precompiles slow library headers that most sources of the
+# target include. Sources must still include what they use. A unity build does not need this.
 function(gavel_precompile target)
   if(NOT GAVEL_UNITS)
     target_precompile_headers(${target} PRIVATE ${ARGN}

@@ -1,1 +1,1 @@
-gavel_room(core gavel-base gavel-paxos gavel-statemachine gavel-proto)
+gavel_module(core gavel-base gavel-paxos gavel-statemachine gavel-proto)

@@ -1,1 +1,1 @@
-gavel_room(doctor gavel-base gavel-alarms)
+gavel_module(doctor gavel-base gavel-alarms)

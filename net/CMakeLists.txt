@@ -1,3 +1,3 @@
-gavel_room(net gavel-base gavel-asio gavel-tls)
-# It waits for the network; more optimisation would only make its build longer.
+gavel_module(net gavel-base gavel-asio gavel-tls)
+# This module mostly waits for the network, so more optimisation would only slow down the build.
 target_compile_options(gavel-net PRIVATE $<$<CONFIG:Release>:-O1>)

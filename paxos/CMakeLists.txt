@@ -1,1 +1,1 @@
-gavel_room(paxos gavel-base)
+gavel_module(paxos gavel-base)

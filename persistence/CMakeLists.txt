@@ -1,2 +1,2 @@
-gavel_room(persistence gavel-base gavel-paxos gavel-statemachine gavel-proto)
-gavel_room_private(persistence PkgConfig::LMDB)
+gavel_module(persistence gavel-base gavel-paxos gavel-statemachine gavel-proto)
+gavel_module_private(persistence PkgConfig::LMDB)

@@ -1,4 +1,4 @@
-# The generated code keeps its own warnings to itself; only proto/'s .cc files include it.
+# Warnings are disabled for the generated code. Only the .cc files of proto/ include it.
 file(GLOB schemas CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.proto)
 add_library(gavel-schemas STATIC)
 foreach(schema ${schemas})
@@ -15,5 +15,5 @@ target_compile_options(gavel-schemas PRIVATE -w)
 target_include_directories(gavel-schemas SYSTEM PUBLIC ${CMAKE_BINARY_DIR}/generated)
 target_link_libraries(gavel-schemas PUBLIC protobuf::libprotobuf)
 
-gavel_room(proto gavel-base gavel-alarms gavel-paxos gavel-statemachine)
-gavel_room_private(proto gavel-schemas)
+gavel_module(proto gavel-base gavel-alarms gavel-paxos gavel-statemachine)
+gavel_module_private(proto gavel-schemas)

@@ -1,1 +1,1 @@
-gavel_room(statemachine gavel-base absl::btree)
+gavel_module(statemachine gavel-base absl::btree)

@@ -1,10 +1,10 @@
 # CTest runs the GoogleTest cases. pytest runs everything else, with the programs that are built here.
-set(seconds_for_a_test 300)
+set(test_timeout 300)
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
-  set(seconds_for_a_test 2400)
+  set(test_timeout 2400)
 endif()
 
-# Fortifying needs the optimiser, which most tests do without.
+# _FORTIFY_SOURCE needs optimisation, and most tests are not optimised.
 add_compile_options(-U_FORTIFY_SOURCE -fno-stack-protector)
 
 find_package(GTest 1.12 REQUIRED)
@@ -15,7 +15,7 @@ add_custom_target(default-tier DEPENDS gavel gaveld gavel-sim gavel-play gavel-d
 set(programs gavel-stripped gaveld-stripped manual gavel-sim gavel-play gavel-bench gavel-bound
   disk-seam wall-clock large-pages)
 add_custom_target(full-tier DEPENDS ${programs})
-# The thread sanitizer can find nothing in the other suites, which have one thread.
+# The other suites have only one thread, so the thread sanitizer can find nothing in them.
 add_custom_target(threaded-tests DEPENDS ${programs}
   cluster unit-api unit-bench unit-cli unit-daemon unit-persistence)
 
@@ -35,7 +35,7 @@ function(gavel_test_binary name glob)
     gavel_precompile(${name} <nlohmann/json.hpp>)
   endif()
 
-  set(discovery DISCOVERY_TIMEOUT 30 NO_PRETTY_VALUES PROPERTIES TIMEOUT ${seconds_for_a_test})
+  set(discovery DISCOVERY_TIMEOUT 30 NO_PRETTY_VALUES PROPERTIES TIMEOUT ${test_timeout})
   list(JOIN given_FULL : full)
   if(NOT full STREQUAL "*")
     gtest_discover_tests(${name} TEST_FILTER "*-${full}" ${discovery})
@@ -72,8 +72,8 @@ add_subdirectory(simulation)
 add_subdirectory(cluster)
 add_subdirectory(conformance/levels)
 
-# Simulated clusters and replayed logs spend their time in these targets. Unoptimised, they would cost
-# the tests more than optimising costs the build.
+# Simulated clusters and replayed logs spend their time in these targets. Optimising them saves more
+# time in the tests than it costs in the build.
 if(GAVEL_UNITS)
   foreach(target gavel-base gavel-paxos gavel-statemachine gavel-proto conformance gavel-play)
     target_compile_options(${target} PRIVATE $<$<CONFIG:Debug>:-O1>)

@@ -1,1 +1,1 @@
-gavel_room(tls gavel-base gavel-asio OpenSSL::SSL)
+gavel_module(tls gavel-base gavel-asio OpenSSL::SSL)

@@ -1,15 +1,12 @@
-# A seed means the same run only at the same commit, so each run names it.
+# A seed reproduces a run only at the same commit, so each run prints the commit.
 set(COMMIT_CC ${CMAKE_CURRENT_BINARY_DIR}/commit.cc)
 add_custom_target(commit BYPRODUCTS ${COMMIT_CC}
   COMMAND ${CMAKE_COMMAND} -D SOURCE=${CMAKE_SOURCE_DIR} -D INTO=${COMMIT_CC}
     -P ${CMAKE_SOURCE_DIR}/cmake/commit.cmake)
 
-# A library, so that gavel-sim and its own tests share it.
-gavel_room(simulation gavel-core)
-# Of api/ and daemon/ it needs these, and is built without waiting for the rest.
-target_sources(gavel-simulation PRIVATE ${COMMIT_CC}
-  ${CMAKE_SOURCE_DIR}/api/watch/watch_filter.cc ${CMAKE_SOURCE_DIR}/api/watch/watch_snapshot.cc
-  ${CMAKE_SOURCE_DIR}/core/membership/rise_plan.cc ${CMAKE_SOURCE_DIR}/daemon/peers/address_book.cc)
+# The simulator is a library, so that gavel-sim and its tests can share it.
+gavel_module(simulation gavel-core)
+target_sources(gavel-simulation PRIVATE ${COMMIT_CC})
 add_dependencies(gavel-simulation commit)
 
 add_executable(gavel-sim main.cc)

@@ -11,10 +11,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 # The product's code in gavel-sim. The simulator's own sources are left out: a seed that passed has shown
 # something about this code, whatever the same seed draws later.
-TESTED = ['base', 'core', 'paxos', 'proto', 'statemachine', 'core/gateway.h', 'core/membership/member_plan.h',
-          'core/membership/rise_plan.cc', 'core/membership/rise_plan.h', 'api/watch/watch_filter.cc', 'api/watch/watch_filter.h',
-          'api/watch/watch_snapshot.cc', 'api/watch/watch_snapshot.h', 'daemon/peers/address_book.cc',
-          'daemon/peers/address_book.h', 'persistence/identity.h']
+TESTED = ['base', 'core', 'paxos', 'proto', 'statemachine']
 BLOCK_SECONDS_MAX = 3600
 
 

@@ -1,4 +1,4 @@
-# What commands did at each format level, replayed by this build.
+# These programs generate and replay the recordings of each format level.
 add_executable(gavel-play play.cc)
 add_executable(gavel-draw)
 gavel_sources(gavel-draw draw/main.cc draw/drawn.cc draw/written.cc draw/deduplication.cc
