@@ -1,1 +1,1 @@
-"""Checks of the source tree that start no member."""
+"""These tests check the source tree, and start no member."""

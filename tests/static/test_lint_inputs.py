@@ -1,4 +1,4 @@
-"""The linters' cache knows on which files a C++ file depends."""
+"""The linters' cache knows the dependencies of a C++ file."""
 from lint.linters import included_by
 
 

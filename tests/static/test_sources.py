@@ -1,4 +1,4 @@
-"""Files that depend on each other are in step."""
+"""Files that depend on each other are consistent."""
 import re
 import sys
 

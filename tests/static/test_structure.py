@@ -1,14 +1,18 @@
-"""The checkout follows rules.py, and each rule notices a breach."""
+"""The checkout follows rules.py, and each rule detects a violation."""
 from static.rules import RULES
 from support.checkout import read_texts
 
-# A file, what is added to it, and what must be said of that.
-BREACHES = [
-    ('core/core.h', '#include "daemon/log.h"', 'may not include daemon/log.h'),
+# Each entry has a file, a text that is appended to it, and part of the expected message.
+VIOLATIONS = [
+    ('core/core.h', '#include "daemon/logging/log.h"', 'may not include daemon/logging/log.h'),
     ('cli/app.cc', '#include <api/http.h>', 'may not include api/http.h'),
     ('api/new/new.h', '', 'does not show its folder'),
+    ('tls/context.cc', '#include "tls/keyring.h"', 'is part of a cycle'),
+    ('clients/python/gavel/context.py', 'from .session import Session', 'is part of a cycle'),
+    ('clients/javascript/src/errors.js', "import {PATIENCE} from './members.js';", 'is part of a cycle'),
+    ('tests/fuzz/CMakeLists.txt', 'add_library(x ${CMAKE_SOURCE_DIR}/cli/app.cc)', 'compiles cli/app.cc'),
     ('paxos/tally.cc', '#include <thread>', 'is not pure'),
-    ('core/membership/roster.h', '#include "api/server/worker.h"', 'is not pure'),
+    ('core/membership/roster.h', '#include "api/http.h"', 'is not pure'),
     ('cli/lock/lease.h', '// See design.md.', 'cites design.md'),
     ('README.md', 'See `daemon/core.h`.', 'cites daemon/core.h'),
     ('cli/lock/lease.h', '// So (docs/paxos.md,\n// "Exactly twice").', 'no section'),
@@ -23,14 +27,15 @@ BREACHES = [
 
 def test_the_checkout_follows_the_rules():
     texts = read_texts()
-    broken = [said for rule in RULES for said in rule(texts)]
-    assert not broken, '\n'.join(broken)
+    messages = [message for rule in RULES for message in rule(texts)]
+    assert not messages, '\n'.join(messages)
 
 
-def test_each_rule_notices_a_breach():
+def test_each_rule_detects_a_violation():
     texts = read_texts()
-    for name, added, _ in BREACHES:
+    for name, added, _ in VIOLATIONS:
         texts[name] = texts.get(name, '') + added + '\n'
-    broken = [said for rule in RULES for said in rule(texts)]
-    for name, _, expected in BREACHES:
-        assert any(said.startswith(name) and expected in said for said in broken), expected
+    messages = [message for rule in RULES for message in rule(texts)]
+    for name, _, expected in VIOLATIONS:
+        assert any(expected in message for message in messages
+                   if message.startswith(name.removesuffix('.cc'))), expected
