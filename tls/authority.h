@@ -10,25 +10,25 @@
 
 namespace gavel::tls {
 
-// Whom a certificate is made for. The name has 1 to 64 characters, and the hosts come from
+// The subject of a new certificate. The name has 1 to 64 characters, and the hosts come from
 // read_host().
 struct Subject {
     std::string name{};
-    std::vector<std::string> hosts{};  // Where it serves. None: it only calls.
+    std::vector<std::string> hosts{};  // A certificate without hosts is a client certificate.
 };
 
-// A DNS name or an IP address as people type it, in the form in which a certificate holds it.
-Result<std::string, ConfigError> read_host(const std::string& typed);
+// Validates a DNS name or an IP address, and returns it in the form that a certificate stores.
+Result<std::string, ConfigError> read_host(const std::string& input);
 
-// A CA with its key.
+// A certificate authority (CA) with its private key.
 struct Authority {
     Certificate certificate;
     Key key;
 
-    // It can sign no further CA.
-    static Authority found(const std::string& name, Validity validity);
-    // An error tells why a peer that trusts this CA would refuse the certificate.
-    Result<Certificate, ConfigError> sign(const Subject& subject, const Key& its_key,
+    // Creates a self-signed CA that cannot sign intermediate CAs.
+    static Authority create(const std::string& name, Validity validity);
+    // Issues a certificate. An error says why a peer that trusts this CA would reject it.
+    Result<Certificate, ConfigError> sign(const Subject& subject, const Key& subject_key,
                                           Validity validity) const;
 };
 

@@ -23,7 +23,7 @@ std::string text_of(const ASN1_STRING* string) {
     return text;
 }
 
-// Of several, the last one is the most specific.
+// If there are several common names, the last one is the most specific.
 std::string common_name_of(const X509_NAME* name) {
     for (int at = X509_NAME_entry_count(name) - 1; at >= 0; --at) {
         const X509_NAME_ENTRY* entry = X509_NAME_get_entry(name, at);
@@ -42,29 +42,29 @@ void add_ip(std::vector<std::string>& ips, const ASN1_OCTET_STRING* ip) {
     ips.emplace_back(text.data());
 }
 
-// OpenSSL decodes dates and extensions only when they are asked for.
-bool is_sound(X509* certificate) {
+// OpenSSL decodes dates and extensions lazily, so parsing does not validate them.
+bool is_well_formed(X509* certificate) {
     return ASN1_TIME_check(X509_get0_notBefore(certificate)) == 1 &&
            ASN1_TIME_check(X509_get0_notAfter(certificate)) == 1 &&
            (X509_get_extension_flags(certificate) & EXFLAG_INVALID) == 0;
 }
 
-// Any other block might hold a certificate, which must not be left out without a word.
-bool is_beside_the_point(const PemBlock& block) {
+// Any other kind of block might contain a certificate, which must not be skipped silently.
+bool is_other_known_kind(const PemBlock& block) {
     return std::ranges::any_of(std::array{"KEY", "PARAMETERS", "REQUEST", "CRL"},
                                [&](const char* kind) { return block.label.ends_with(kind); });
 }
 
-// As RFC 2253 writes it, in ASCII.
-std::string whole_name_of(const X509_NAME* name) {
-    const auto text = owned(surely(BIO_new(BIO_s_mem())), BIO_free_all);
+// Formats the name in ASCII, as RFC 2253 specifies.
+std::string distinguished_name(const X509_NAME* name) {
+    const auto text = owned(checked(BIO_new(BIO_s_mem())), BIO_free_all);
     X509_NAME_print_ex(text.get(), name, 0, XN_FLAG_RFC2253);
     char* bytes = nullptr;
     const long size = BIO_get_mem_data(text.get(), &bytes);
     return {bytes, bytes + size};
 }
 
-std::string capital_hex(const unsigned char* bytes, std::size_t count) {
+std::string upper_hex(const unsigned char* bytes, std::size_t count) {
     constexpr std::string_view digits = "0123456789ABCDEF";
     std::string text;
     for (std::size_t at = 0; at < count; ++at) {
@@ -83,9 +83,9 @@ Date date_of(const ASN1_TIME* time) {
 
 Certificate::Certificate(X509* adopted) : certificate_(adopted, X509_free) {}
 
-Certificate Certificate::share(X509* kept) {
-    surely(X509_up_ref(kept));
-    return Certificate(kept);
+Certificate Certificate::share(X509* borrowed) {
+    checked(X509_up_ref(borrowed));
+    return Certificate(borrowed);
 }
 
 Result<std::vector<Certificate>, ConfigError> Certificate::read_all(std::string_view pem) {
@@ -94,13 +94,13 @@ Result<std::vector<Certificate>, ConfigError> Certificate::read_all(std::string_
     std::vector<Certificate> all;
     for (const PemBlock& block : *blocks) {
         const std::string line = std::to_string(block.line);
-        if (is_beside_the_point(block)) continue;
+        if (is_other_known_kind(block)) continue;
         if (block.label != "CERTIFICATE") {
             return ConfigError{"has a block at line " + line +
                                " that is not a plain CERTIFICATE; convert it with openssl"};
         }
         const auto& read = all.emplace_back(from_der(block.der, d2i_X509, X509_free));
-        if (read.native() == nullptr || !is_sound(read.native())) {
+        if (read.native() == nullptr || !is_well_formed(read.native())) {
             return ConfigError{"has a corrupt certificate at line " + line};
         }
     }
@@ -125,26 +125,26 @@ Names Certificate::names() const {
 
 bool Certificate::has_name(const std::string& name) const {
     const Names all = names();
-    const auto is_it = [&](const std::string& each) { return same_host(each, name); };
-    return is_it(all.common) || std::ranges::any_of(all.dns, is_it) ||
+    const auto matches = [&](const std::string& each) { return same_host(each, name); };
+    return matches(all.common) || std::ranges::any_of(all.dns, matches) ||
            std::ranges::find(all.ips, name) != all.ips.end() ||
            std::ranges::find(all.uris, name) != all.uris.end();
 }
 
-bool Certificate::names_host(std::string host) const {
+bool Certificate::matches_host(std::string host) const {
     if (is_numeric({.host = host})) {
         return X509_check_ip_asc(native(), host.substr(0, host.find('%')).c_str(), 0) == 1;
     }
     if (host.ends_with('.')) host.pop_back();
-    // OpenSSL would take ".example.org" for every name below it.
+    // OpenSSL would match ".example.org" with every subdomain.
     if (host.empty() || host.starts_with('.')) return false;
-    // A member's name in the subject is no host.
+    // The subject contains the member's name, which is not a host name.
     constexpr unsigned flags =
         X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS;
     return X509_check_host(native(), host.data(), host.size(), flags, nullptr) == 1;
 }
 
-std::string Certificate::called() const {
+std::string Certificate::display_name() const {
     const Names all = names();
     if (!all.common.empty()) return all.common;
     for (const auto* others : {&all.uris, &all.dns, &all.ips}) {
@@ -153,9 +153,13 @@ std::string Certificate::called() const {
     return "serial " + serial();
 }
 
-std::string Certificate::subject() const { return whole_name_of(X509_get_subject_name(native())); }
+std::string Certificate::subject() const {
+    return distinguished_name(X509_get_subject_name(native()));
+}
 
-std::string Certificate::issuer() const { return whole_name_of(X509_get_issuer_name(native())); }
+std::string Certificate::issuer() const {
+    return distinguished_name(X509_get_issuer_name(native()));
+}
 
 Validity Certificate::validity() const {
     return {date_of(X509_get0_notBefore(native())), date_of(X509_get0_notAfter(native()))};
@@ -168,7 +172,7 @@ bool Certificate::may_serve() const {
 }
 
 bool Certificate::has_weak_key() const {
-    constexpr int bits_min = 112;  // What `security_level` asks for.
+    constexpr int bits_min = 112;  // `security_level` requires this many bits.
     return EVP_PKEY_get_security_bits(X509_get0_pubkey(native())) < bits_min;
 }
 
@@ -188,15 +192,15 @@ bool Certificate::has_key_of(const Certificate& other) const {
 std::string Certificate::serial() const {
     const ASN1_INTEGER* number = X509_get0_serialNumber(native());
     return (ASN1_STRING_type(number) == V_ASN1_NEG_INTEGER ? "-" : "") +
-           capital_hex(ASN1_STRING_get0_data(number),
-                       static_cast<std::size_t>(ASN1_STRING_length(number)));
+           upper_hex(ASN1_STRING_get0_data(number),
+                     static_cast<std::size_t>(ASN1_STRING_length(number)));
 }
 
 std::string Certificate::sha256() const {
     std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
     unsigned size = 0;
-    surely(X509_digest(native(), EVP_sha256(), digest.data(), &size));
-    return capital_hex(digest.data(), size);
+    checked(X509_digest(native(), EVP_sha256(), digest.data(), &size));
+    return upper_hex(digest.data(), size);
 }
 
 std::string Certificate::pem() const {

@@ -14,18 +14,20 @@
 
 namespace gavel::tls {
 
-inline constexpr int security_level = 2;  // Debian's default: no RSA below 2,048 bits.
+// This is Debian's default, which rejects RSA keys below 2,048 bits.
+inline constexpr int security_level = 2;
 
-// In seconds, because the clock's own unit ends in 2262 and certificates end as late as 9999.
+// Dates count seconds, because the clock's own unit overflows in 2262 and a certificate may expire
+// as late as 9999.
 using Date = std::chrono::sys_seconds;
 
 inline Date date_now() {
     return std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
 }
-// `time` has passed ASN1_TIME_check().
+// `time` must have passed ASN1_TIME_check().
 Date date_of(const ASN1_TIME* time);
 
-// Both ends belong to it.
+// The validity period of a certificate. Both bounds are inclusive.
 struct Validity {
     Date begins{};
     Date ends{};
@@ -33,7 +35,7 @@ struct Validity {
     bool covers(Date date) const { return begins <= date && date <= ends; }
 };
 
-// Whom a certificate stands for. Each text is UTF-8 and whole, though it may hold a zero byte.
+// The names of a certificate's subject. Each is complete UTF-8 text, and may contain a NUL byte.
 struct Names {
     std::string common{};
     std::vector<std::string> dns{};
@@ -41,33 +43,35 @@ struct Names {
     std::vector<std::string> uris{};
 };
 
-// An X.509 certificate. It tells what the certificate claims, and verifies nothing. It never
-// changes, so copies share it.
+// An X.509 certificate. The accessors return what the certificate claims, and do not verify it. It
+// is immutable, so copies share it.
 class Certificate {
 public:
-    // All certificates of a PEM text, at least one. Errors as of read_pem().
+    // Returns all certificates of a PEM text, which must have at least one. Errors have the form of
+    // read_pem().
     static Result<std::vector<Certificate>, ConfigError> read_all(std::string_view pem);
     explicit Certificate(X509* adopted);
-    static Certificate share(X509* kept);
+    static Certificate share(X509* borrowed);
 
     Names names() const;
-    // Whether that is one of its names, letter for letter.
+    // Returns whether `name` is one of its names. Wildcards do not match.
     bool has_name(const std::string& name) const;
-    // Whether it may serve at that DNS name or IP address (RFC 9525), also by a wildcard.
-    bool names_host(std::string host) const;
-    // One name for messages.
-    std::string called() const;
-    // Both are distinguished names: "CN=n1,O=Example".
+    // Returns whether it is valid for a server at this DNS name or IP address (RFC 9525). Wildcards
+    // match.
+    bool matches_host(std::string host) const;
+    // Returns one name for use in messages.
+    std::string display_name() const;
+    // These return distinguished names, such as "CN=n1,O=Example".
     std::string subject() const;
     std::string issuer() const;
     Validity validity() const;
     bool is_authority() const;
-    bool may_serve() const;  // By its key usage.
+    bool may_serve() const;  // This checks the key usage.
     bool has_weak_key() const;
     bool is_signed_by(const Certificate& authority) const;
     bool belongs_to(const Key& key) const;
     bool has_key_of(const Certificate& other) const;
-    // Both in hexadecimal, with capitals, as openssl(1) prints them.
+    // These return upper-case hexadecimal, as openssl(1) prints it.
     std::string serial() const;
     std::string sha256() const;
 

@@ -4,19 +4,32 @@
 
 #include <memory>
 #include <optional>
+#include <string>
 
 #include "base/result.h"
 #include "tls/files.h"
 
 namespace gavel::tls {
 
-// The versions, ciphers and certificates that connections are made with. `proof` and `trust` may
-// be null. An error is the rest of a sentence that begins with the name of the certificate's file.
-Result<std::shared_ptr<SSL_CTX>, ConfigError> make_context(Party other, const Proof* proof,
-                                                           const Trust* trust);
+// Verifies the peer's chain during a handshake. A connection whose context has a trust store must
+// set one as the application data of its SSL object.
+class ChainVerifier {
+public:
+    virtual ~ChainVerifier() = default;
+    virtual std::optional<ChainError> verify_chain(Chain chain) = 0;
+};
 
-// Why a client like ours could not shake hands with that context, if it trusted the CA. Errors as
-// above. A key may be of a kind that this system does not sign with, or a chain too long.
-std::optional<ConfigError> try_to_serve(SSL_CTX* context);
+// Creates a context with the protocol versions, ciphers and certificates for new connections.
+// `key_pair` and `trust` may be null. An error completes a sentence that begins with the name of
+// the certificate file.
+Result<std::shared_ptr<SSL_CTX>, ConfigError> make_context(Party other, const KeyPair* key_pair,
+                                                           const TrustStore* trust);
+
+// Runs a handshake in memory, as a client that trusts the CA. It fails if this system cannot sign
+// with the key, or if the chain is too long. Errors have the form of make_context().
+std::optional<ConfigError> test_handshake(SSL_CTX* context);
+
+// Returns OpenSSL's description of one of its error codes.
+std::string openssl_reason(unsigned long error);
 
 }  // namespace gavel::tls

@@ -12,14 +12,15 @@ namespace gavel::tls {
 template <class T>
 std::string to_der(const T* object, int (*encode)(const T*, unsigned char**)) {
     const int size = encode(object, nullptr);
-    surely(size > 0);
+    checked(size > 0);
     std::string der(static_cast<std::size_t>(size), '\0');
     auto* into = reinterpret_cast<unsigned char*>(der.data());
-    surely(encode(object, &into) == size);
+    checked(encode(object, &into) == size);
     return der;
 }
 
-// `decode` is one of OpenSSL's d2i functions. Null: the bytes are not exactly one such object.
+// `decode` is one of OpenSSL's d2i functions. Returns null unless the bytes are exactly one such
+// object.
 template <class T>
 T* from_der(std::string_view der, T* (*decode)(T**, const unsigned char**, long),
             void (*release)(T*)) {

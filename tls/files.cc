@@ -19,37 +19,35 @@ namespace {
 
 using Text = Result<std::string, ConfigError>;
 
-ConfigError cannot_be_read() {
-    return {"cannot be read: " + std::generic_category().message(errno)};
-}
+ConfigError read_error() { return {"cannot be read: " + std::generic_category().message(errno)}; }
 
 Text read_regular_file(int descriptor) {
     struct stat status {};
-    if (::fstat(descriptor, &status) != 0) return cannot_be_read();
+    if (::fstat(descriptor, &status) != 0) return read_error();
     if (!S_ISREG(status.st_mode)) return ConfigError{"is not a regular file"};
     std::string bytes;
-    // UTF-16 takes twice the bytes, and read_pem() has the exact limit.
+    // UTF-16 needs twice as many bytes. read_pem() enforces the exact limit.
     for (std::array<char, 16'384> piece{}; bytes.size() <= 2 * pem_bytes_max + 2;) {
         const auto count = ::read(descriptor, piece.data(), piece.size());
         if (count == 0) return pem_text_of(bytes);
-        if (count < 0 && errno != EINTR) return cannot_be_read();
+        if (count < 0 && errno != EINTR) return read_error();
         if (count > 0) bytes.append(piece.data(), static_cast<std::size_t>(count));
     }
     return ConfigError{"is larger than 1 MiB"};
 }
 
-Text text_of_file(const File& file) {
+Text read_pem_file(const File& file) {
     if (file.path.empty()) return {};
-    // An error would print it, and it may be a key.
+    // Any other error would print the path, which may be a pasted private key.
     if (holds_pem(file.path)) {
         return ConfigError{file.option + ": expected the path of a file, not its content"};
     }
-    // Opening a pipe would wait for its writer.
+    // Without O_NONBLOCK, opening a pipe would wait for its writer.
     const int descriptor = ::open(file.path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    if (descriptor < 0) return trouble_with(file, cannot_be_read().what);
+    if (descriptor < 0) return file_error(file, read_error().what);
     Text text = read_regular_file(descriptor);
     ::close(descriptor);
-    if (!text) return trouble_with(file, text.error().what);
+    if (!text) return file_error(file, text.error().what);
     return text;
 }
 
@@ -58,75 +56,76 @@ Result<T, ConfigError> parse(const File& file, const Text& text,
                              Result<T, ConfigError> (*read)(std::string_view)) {
     if (!text) return text.error();
     auto found = read(*text);
-    if (!found) return trouble_with(file, found.error().what);
+    if (!found) return file_error(file, found.error().what);
     return found;
 }
 
-std::string mark_of(const File& file, const Text& text) {
+std::string fingerprint_of(const File& file, const Text& text) {
     return hex(hash64(text ? *text : text.error().what, hash64(file.path)));
 }
 
 }  // namespace
 
-std::string place_of(const File& file) { return file.path + " (" + file.option + ')'; }
+std::string describe_file(const File& file) { return file.path + " (" + file.option + ')'; }
 
-ConfigError trouble_with(const File& file, const std::string& rest) {
+ConfigError file_error(const File& file, const std::string& rest) {
     return {file.option + ": " + file.path + ' ' + rest};
 }
 
-Reading::Reading(Setup setup)
+LoadedFiles::LoadedFiles(Setup setup)
     : setup_(std::move(setup)),
-      certificate_(text_of_file(setup_.certificate)),
-      key_(text_of_file(setup_.key)),
-      authorities_(text_of_file(setup_.authorities)),
-      revocations_(text_of_file(setup_.revocations)) {}
+      certificate_(read_pem_file(setup_.certificate)),
+      key_(read_pem_file(setup_.key)),
+      authorities_(read_pem_file(setup_.authorities)),
+      revocations_(read_pem_file(setup_.revocations)) {}
 
-Result<std::shared_ptr<const Proof>, ConfigError> Reading::proof() const {
+Result<std::shared_ptr<const KeyPair>, ConfigError> LoadedFiles::key_pair() const {
     if (setup_.certificate.path.empty()) return {};
     const auto chain = parse(setup_.certificate, certificate_, &Certificate::read_all);
     if (!chain) return chain.error();
-    const bool is_apart = !setup_.key.path.empty();
-    const auto key = is_apart ? parse(setup_.key, key_, &Key::read)
-                              : parse(setup_.certificate, certificate_, &Key::read);
-    if (!key) return ConfigError{key.error().what + (is_apart ? "" : "; see " + setup_.key.option)};
+    const bool has_key_file = !setup_.key.path.empty();
+    const auto key = has_key_file ? parse(setup_.key, key_, &Key::read)
+                                  : parse(setup_.certificate, certificate_, &Key::read);
+    if (!key)
+        return ConfigError{key.error().what + (has_key_file ? "" : "; see " + setup_.key.option)};
     if (!chain->front().belongs_to(*key)) {
-        const std::string its = is_apart ? "the key in " + setup_.key.path : "its key";
-        return trouble_with(setup_.certificate,
-                            "does not begin with the certificate that matches " + its);
+        const std::string key_name = has_key_file ? "the key in " + setup_.key.path : "its key";
+        return file_error(setup_.certificate,
+                          "does not begin with the certificate that matches " + key_name);
     }
     if (!key->suits_tls()) {
-        return trouble_with(setup_.certificate,
-                            "has an unsupported key type; use RSA, P-256, P-384, P-521 or EdDSA");
+        return file_error(setup_.certificate,
+                          "has an unsupported key type; use RSA, P-256, P-384, P-521 or EdDSA");
     }
     if (setup_.rules.party == Party::client && !chain->front().may_serve()) {
-        return trouble_with(setup_.certificate,
-                            "has a key usage that does not permit use by a server");
+        return file_error(setup_.certificate,
+                          "has a key usage that does not permit use by a server");
     }
-    return std::make_shared<const Proof>(Proof{*chain, *key});
+    return std::make_shared<const KeyPair>(KeyPair{*chain, *key});
 }
 
-Result<std::shared_ptr<const Trust>, ConfigError> Reading::trust() const {
-    const bool of_servers = setup_.rules.party == Party::server;
+Result<std::shared_ptr<const TrustStore>, ConfigError> LoadedFiles::trust() const {
+    const bool verifies_servers = setup_.rules.party == Party::server;
     if (setup_.authorities.path.empty()) {
-        if (!of_servers) return {};
-        return std::make_shared<const Trust>(Trust({}, {}, setup_.rules));
+        if (!verifies_servers) return {};
+        return std::make_shared<const TrustStore>(TrustStore({}, {}, setup_.rules));
     }
     const auto authorities = parse(setup_.authorities, authorities_, &Certificate::read_all);
     if (!authorities) return authorities.error();
-    // A client may well trust one server's own certificate.
-    if (!of_servers && !std::ranges::all_of(*authorities, &Certificate::is_authority)) {
-        return trouble_with(setup_.authorities,
-                            "contains a certificate that is not a CA certificate");
+    // A client may trust a single server's certificate directly.
+    if (!verifies_servers && !std::ranges::all_of(*authorities, &Certificate::is_authority)) {
+        return file_error(setup_.authorities,
+                          "contains a certificate that is not a CA certificate");
     }
-    if (!of_servers && std::ranges::any_of(*authorities, &Certificate::has_weak_key)) {
-        return trouble_with(setup_.authorities, "contains a CA whose key is too small");
+    if (!verifies_servers && std::ranges::any_of(*authorities, &Certificate::has_weak_key)) {
+        return file_error(setup_.authorities, "contains a CA whose key is too small");
     }
     const auto revoked = lists();
     if (!revoked) return revoked.error();
-    return std::make_shared<const Trust>(*authorities, *revoked, setup_.rules);
+    return std::make_shared<const TrustStore>(*authorities, *revoked, setup_.rules);
 }
 
-Result<std::vector<RevocationList>, ConfigError> Reading::lists() const {
+Result<std::vector<RevocationList>, ConfigError> LoadedFiles::lists() const {
     std::vector<RevocationList> all;
     for (const auto& [file, text] : {std::pair(&setup_.authorities, &authorities_),
                                      std::pair(&setup_.revocations, &revocations_)}) {
@@ -134,26 +133,26 @@ Result<std::vector<RevocationList>, ConfigError> Reading::lists() const {
         const auto found = parse(*file, *text, &RevocationList::read_all);
         if (!found) return found.error();
         if (found->empty() && file == &setup_.revocations) {
-            return trouble_with(*file, "contains no PEM revocation list");
+            return file_error(*file, "contains no PEM revocation list");
         }
         for (const RevocationList& list : *found) {
             all.push_back(list);
-            all.back().origin = place_of(*file);
+            all.back().origin = describe_file(*file);
         }
     }
     return all;
 }
 
-std::string Reading::mark_of_proof() const {
-    return mark_of(setup_.certificate, certificate_) + mark_of(setup_.key, key_);
+std::string LoadedFiles::key_pair_fingerprint() const {
+    return fingerprint_of(setup_.certificate, certificate_) + fingerprint_of(setup_.key, key_);
 }
 
-std::string Reading::mark_of_trust() const {
-    std::string mark = mark_of(setup_.authorities, authorities_) +
-                       mark_of(setup_.revocations, revocations_) +
-                       std::to_string(setup_.rules.grace.count());
-    for (const std::string& name : setup_.rules.names) mark += ',' + name;
-    return mark;
+std::string LoadedFiles::trust_fingerprint() const {
+    std::string fingerprint = fingerprint_of(setup_.authorities, authorities_) +
+                              fingerprint_of(setup_.revocations, revocations_) +
+                              std::to_string(setup_.rules.grace.count());
+    for (const std::string& name : setup_.rules.names) fingerprint += ',' + name;
+    return fingerprint;
 }
 
 }  // namespace gavel::tls

@@ -7,41 +7,42 @@
 #include "tls/key.h"
 #include "tls/trust_store.h"
 
-// From the files that options name to what they hold. An error names the option and the file.
+// Loads the TLS files that options name. An error names the option and the file.
 namespace gavel::tls {
 
+// An example is "--peer-cert".
 struct File {
-    std::string option{};  // "--peer-cert"
-    std::string path{};    // Empty: not given.
+    std::string option{};
+    std::string path{};  // The path is empty if the option was not given.
 };
 
 struct Setup {
     File certificate{};
-    File key{};          // Not given: it stands in the certificate's file.
-    File authorities{};  // Revocation lists count there, too.
+    File key{};          // By default, the key is in the certificate's file.
+    File authorities{};  // This file may also contain revocation lists.
     File revocations{};
     TrustRules rules{};
 };
 
-// What one side shows of itself.
-struct Proof {
+// The certificate chain that one side presents, with its private key.
+struct KeyPair {
     Chain chain;
     Key key;
 };
 
-// All files of a setup, as read at one moment.
-class Reading {
+// The contents of all files of a Setup, as they were when the constructor read them.
+class LoadedFiles {
 public:
-    explicit Reading(Setup setup);
+    explicit LoadedFiles(Setup setup);
 
-    // Null: the setup names no certificate.
-    Result<std::shared_ptr<const Proof>, ConfigError> proof() const;
-    // Null: it names no CA, and the other end is no server.
-    Result<std::shared_ptr<const Trust>, ConfigError> trust() const;
+    // Returns null if the setup has no certificate.
+    Result<std::shared_ptr<const KeyPair>, ConfigError> key_pair() const;
+    // Returns null if the setup has no CA and the other side is not a server.
+    Result<std::shared_ptr<const TrustStore>, ConfigError> trust() const;
 
-    // Each differs whenever the result of that function may.
-    std::string mark_of_proof() const;
-    std::string mark_of_trust() const;
+    // A fingerprint changes whenever the result of key_pair() or trust() may change.
+    std::string key_pair_fingerprint() const;
+    std::string trust_fingerprint() const;
 
     const Setup& setup() const { return setup_; }
 
@@ -57,9 +58,9 @@ private:
     Text revocations_;
 };
 
-// "certs/n1.crt (--peer-cert)"
-std::string place_of(const File& file);
-// `rest` follows the file's name in a sentence.
-ConfigError trouble_with(const File& file, const std::string& rest);
+// Returns a text such as "certs/n1.crt (--peer-cert)".
+std::string describe_file(const File& file);
+// `rest` completes a sentence that begins with the file's name.
+ConfigError file_error(const File& file, const std::string& rest);
 
 }  // namespace gavel::tls

@@ -14,7 +14,7 @@
 namespace gavel::tls {
 namespace {
 
-// A key with a damaged private half still matches its certificate, and signs what nobody accepts.
+// A key with a corrupt private part still matches its certificate, but its signatures are invalid.
 bool can_sign(EVP_PKEY* key) {
     const auto context = owned(EVP_PKEY_CTX_new(key, nullptr), EVP_PKEY_CTX_free);
     return context && EVP_PKEY_can_sign(key) == 1 && EVP_PKEY_pairwise_check(context.get()) == 1;
@@ -24,7 +24,7 @@ bool can_sign(EVP_PKEY* key) {
 
 Key::Key(EVP_PKEY* adopted) : key_(adopted, EVP_PKEY_free) {}
 
-Key Key::generate() { return Key(surely(EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"))); }
+Key Key::generate() { return Key(checked(EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"))); }
 
 Result<Key, ConfigError> Key::read(std::string_view pem) {
     auto blocks = read_pem(pem);
@@ -51,15 +51,16 @@ bool Key::suits_tls() const {
         return true;
     std::array<char, 64> name{};
     if (EVP_PKEY_get_group_name(native(), name.data(), name.size(), nullptr) != 1) return false;
-    int is_spelt_out = 0;  // Clients refuse a curve that is given by its numbers.
+    // Clients reject a curve that is given by explicit parameters.
+    int has_explicit_parameters = 0;
     EVP_PKEY_get_int_param(native(), OSSL_PKEY_PARAM_EC_DECODED_FROM_EXPLICIT_PARAMS,
-                           &is_spelt_out);
-    const std::string_view curve(is_spelt_out == 0 ? name.data() : "");
+                           &has_explicit_parameters);
+    const std::string_view curve(has_explicit_parameters == 0 ? name.data() : "");
     return curve == "prime256v1" || curve == "secp384r1" || curve == "secp521r1";
 }
 
 std::string Key::pem() const {
-    const auto pkcs8 = owned(surely(EVP_PKEY2PKCS8(native())), PKCS8_PRIV_KEY_INFO_free);
+    const auto pkcs8 = owned(checked(EVP_PKEY2PKCS8(native())), PKCS8_PRIV_KEY_INFO_free);
     return write_pem("PRIVATE KEY", to_der(pkcs8.get(), i2d_PKCS8_PRIV_KEY_INFO));
 }
 

@@ -11,16 +11,17 @@
 
 namespace gavel::tls {
 
-// A private key. It never changes, so copies share it.
+// A private key. It is immutable, so copies share it.
 class Key {
 public:
-    // ECDSA on P-256: every TLS client knows it, and a server signs with it far faster than with
+    // Generates an ECDSA key on P-256. Every TLS client supports it, and it signs far faster than
     // RSA.
     static Key generate();
-    // The one key of a PEM text, which may hold certificates, too. Errors as of read_pem().
+    // Returns the only key of a PEM text, which may also contain certificates. Errors have the form
+    // of read_pem().
     static Result<Key, ConfigError> read(std::string_view pem);
 
-    // TLS 1.3 signs with RSA, EdDSA and three curves only.
+    // TLS 1.3 signs only with RSA, EdDSA and three elliptic curves.
     bool suits_tls() const;
     std::string pem() const;
     EVP_PKEY* native() const { return key_.get(); }

@@ -13,22 +13,23 @@
 namespace gavel::tls {
 namespace {
 
-// Higher is better: out of its dates, within the grace, current.
-int worth_by_date(const Certificate& certificate, std::chrono::seconds grace) {
+// Returns 0 for a certificate outside its validity period, 1 within the grace period, and 2 for a
+// valid one.
+int rank_by_date(const Certificate& certificate, std::chrono::seconds grace) {
     const auto [begins, ends] = certificate.validity();
     const Date now = date_now();
     if (now < begins || now > ends + grace) return 0;
     return now > ends ? 1 : 2;
 }
 
-// Returns the certificate that makes the new chain worse than the old one by its dates, or null.
-// An old chain may carry an expired certificate that nobody needs.
-const Certificate* find_worse_by_date(const Proof& next, const Proof& old,
+// Returns the certificate whose dates make the new chain worse than the old one, or null. The old
+// chain may contain an expired certificate that no handshake needs.
+const Certificate* find_worse_by_date(const KeyPair& next, const KeyPair& old,
                                       std::chrono::seconds grace) {
-    const auto worth = [grace](const Certificate& each) { return worth_by_date(each, grace); };
-    if (worth(next.chain.front()) < worth(old.chain.front())) return &next.chain.front();
-    const Certificate& worst = *std::ranges::min_element(next.chain, {}, worth);
-    return worth(worst) < worth(*std::ranges::min_element(old.chain, {}, worth)) ? &worst : nullptr;
+    const auto rank = [grace](const Certificate& each) { return rank_by_date(each, grace); };
+    if (rank(next.chain.front()) < rank(old.chain.front())) return &next.chain.front();
+    const Certificate& worst = *std::ranges::min_element(next.chain, {}, rank);
+    return rank(worst) < rank(*std::ranges::min_element(old.chain, {}, rank)) ? &worst : nullptr;
 }
 
 std::string format_date(Date date) {
@@ -50,7 +51,7 @@ std::string describe_invalid_dates(const Certificate& certificate) {
 }  // namespace
 
 Keyring::Keyring(Options options)
-    : veto_(std::move(options.veto)), setup_(std::move(options.setup)) {}
+    : validate_(std::move(options.validate)), setup_(std::move(options.setup)) {}
 
 void Keyring::pair(const std::shared_ptr<Keyring>& clients, const std::shared_ptr<Keyring>& peers) {
     clients->other_port_ = peers;
@@ -59,12 +60,12 @@ void Keyring::pair(const std::shared_ptr<Keyring>& clients, const std::shared_pt
 
 Result<std::shared_ptr<Keyring>, ConfigError> Keyring::open(Options options) {
     const std::shared_ptr<Keyring> keyring(new Keyring(std::move(options)));
-    const Reading reading(keyring->setup_);
-    const auto first = keyring->combine(reading, true, true);
+    const LoadedFiles files(keyring->setup_);
+    const auto first = keyring->combine(files, true, true);
     if (!first) return first.error();
-    keyring->proof_.in_force = reading.mark_of_proof();
-    keyring->trust_.in_force = reading.mark_of_trust();
-    keyring->put_in_force(*first);
+    keyring->key_pair_.active = files.key_pair_fingerprint();
+    keyring->trust_.active = files.trust_fingerprint();
+    keyring->activate(*first);
     return keyring;
 }
 
@@ -73,14 +74,15 @@ std::shared_ptr<const Credentials> Keyring::credentials() const {
     return credentials_;
 }
 
-Result<Certificate, Distrust> Keyring::judge(const Chain& chain, Trust::Dates dates) const {
+Result<Certificate, ChainError> Keyring::verify(const Chain& chain,
+                                                TrustStore::DateCheck dates) const {
     const auto trust = credentials()->trust;
     if (!trust)
-        return Distrust{X509_V_ERR_CERT_REJECTED,
-                        "is no longer accepted, because no CA is configured"};
+        return ChainError{X509_V_ERR_CERT_REJECTED,
+                          "is no longer accepted, because no CA is configured"};
     const auto other = other_port_.lock();
-    const auto there = other ? other->credentials()->trust : nullptr;
-    const auto path = verdict_at(*trust, there.get(), chain, dates);
+    const auto other_trust = other ? other->credentials()->trust : nullptr;
+    const auto path = verify_at_port(*trust, other_trust.get(), chain, dates);
     if (!path) return path.error();
     return path->back();
 }
@@ -92,71 +94,73 @@ std::uint64_t Keyring::trust_changes() const {
 
 bool Keyring::renew(When when) {
     const std::lock_guard lock(renewal_mutex_);
-    const Reading reading(setup_);
+    const LoadedFiles files(setup_);
     bool is_settled = true;
-    const auto is_new = [&](Half& half, const std::string& mark) {
-        const bool is_as_before = std::exchange(half.last_read, mark) == mark;
-        is_settled = is_settled && (is_as_before || when == When::at_once);
-        return mark != half.in_force && (is_as_before || when == When::at_once);
+    const auto is_new = [&](Fingerprints& part, const std::string& fingerprint) {
+        const bool is_unchanged = std::exchange(part.last_read, fingerprint) == fingerprint;
+        is_settled = is_settled && (is_unchanged || when == When::at_once);
+        return fingerprint != part.active && (is_unchanged || when == When::at_once);
     };
-    const bool new_proof = is_new(proof_, reading.mark_of_proof());
-    const bool new_trust = is_new(trust_, reading.mark_of_trust());
-    std::string trouble;
-    const auto take = [&](bool proof, bool trust) {
-        const auto combined = combine(reading, proof, trust);
-        if (!combined && trouble.find(combined.error().what) == std::string::npos) {
-            trouble += (trouble.empty() ? "" : "; ") + combined.error().what;
+    const bool new_key_pair = is_new(key_pair_, files.key_pair_fingerprint());
+    const bool new_trust = is_new(trust_, files.trust_fingerprint());
+    std::string error;
+    const auto try_activate = [&](bool key_pair, bool trust) {
+        const auto combined = combine(files, key_pair, trust);
+        if (!combined && error.find(combined.error().what) == std::string::npos) {
+            error += (error.empty() ? "" : "; ") + combined.error().what;
         }
         if (!combined) return false;
-        if (proof) proof_.in_force = proof_.last_read;
-        if (trust) trust_.in_force = trust_.last_read;
-        put_in_force(*combined);
+        if (key_pair) key_pair_.active = key_pair_.last_read;
+        if (trust) trust_.active = trust_.last_read;
+        activate(*combined);
         return true;
     };
-    bool is_renewed = (new_proof || new_trust) && take(new_proof, new_trust);
-    if (!is_renewed && new_proof && new_trust) is_renewed = take(false, true) || take(true, false);
-    if (is_settled) set_trouble(std::move(trouble));
+    bool is_renewed = (new_key_pair || new_trust) && try_activate(new_key_pair, new_trust);
+    if (!is_renewed && new_key_pair && new_trust)
+        is_renewed = try_activate(false, true) || try_activate(true, false);
+    if (is_settled) set_reload_error(std::move(error));
     return is_renewed;
 }
 
-Result<std::shared_ptr<const Credentials>, ConfigError> Keyring::combine(const Reading& reading,
-                                                                         bool new_proof,
+Result<std::shared_ptr<const Credentials>, ConfigError> Keyring::combine(const LoadedFiles& files,
+                                                                         bool new_key_pair,
                                                                          bool new_trust) const {
     Credentials next = *credentials();
-    const Setup& wanted = reading.setup();
+    const Setup& wanted = files.setup();
     next.setup.rules.party = wanted.rules.party;
-    if (new_proof) {
-        const auto proof = reading.proof();
-        if (!proof) return proof.error();
-        if (*proof && next.proof) {
-            const auto* worse = find_worse_by_date(**proof, *next.proof, next.setup.rules.grace);
+    if (new_key_pair) {
+        const auto key_pair = files.key_pair();
+        if (!key_pair) return key_pair.error();
+        if (*key_pair && next.key_pair) {
+            const auto* worse =
+                find_worse_by_date(**key_pair, *next.key_pair, next.setup.rules.grace);
             if (worse != nullptr)
-                return trouble_with(wanted.certificate, describe_invalid_dates(*worse));
+                return file_error(wanted.certificate, describe_invalid_dates(*worse));
         }
-        next.proof = *proof;
+        next.key_pair = *key_pair;
         next.setup.certificate = wanted.certificate;
         next.setup.key = wanted.key;
     }
     if (new_trust) {
-        const auto trust = reading.trust();
+        const auto trust = files.trust();
         if (!trust) return trust.error();
         next.trust = *trust;
         next.setup.authorities = wanted.authorities;
         next.setup.revocations = wanted.revocations;
         next.setup.rules = wanted.rules;
     }
-    const auto context = make_context(wanted.rules.party, next.proof.get(), next.trust.get());
-    if (!context) return trouble_with(next.setup.certificate, context.error().what);
+    const auto context = make_context(wanted.rules.party, next.key_pair.get(), next.trust.get());
+    if (!context) return file_error(next.setup.certificate, context.error().what);
     next.context = *context;
-    if (auto against = veto_ ? veto_(next) : std::nullopt) return *std::move(against);
-    if (new_proof && wanted.rules.party != Party::server) {
-        const auto failure = try_to_serve(next.context.get());
-        if (failure) return trouble_with(wanted.certificate, failure->what);
+    if (auto rejection = validate_ ? validate_(next) : std::nullopt) return *std::move(rejection);
+    if (new_key_pair && wanted.rules.party != Party::server) {
+        const auto failure = test_handshake(next.context.get());
+        if (failure) return file_error(wanted.certificate, failure->what);
     }
     return std::make_shared<const Credentials>(std::move(next));
 }
 
-void Keyring::put_in_force(std::shared_ptr<const Credentials> credentials) {
+void Keyring::activate(std::shared_ptr<const Credentials> credentials) {
     const std::lock_guard lock(mutex_);
     if (credentials->trust != credentials_->trust) ++trust_changes_;
     credentials_ = std::move(credentials);
@@ -167,14 +171,14 @@ void Keyring::set_setup(Setup setup) {
     setup_ = std::move(setup);
 }
 
-void Keyring::set_trouble(std::string trouble) {
+void Keyring::set_reload_error(std::string error) {
     const std::lock_guard lock(mutex_);
-    trouble_ = std::move(trouble);
+    reload_error_ = std::move(error);
 }
 
-std::string Keyring::trouble() const {
+std::string Keyring::reload_error() const {
     const std::lock_guard lock(mutex_);
-    return trouble_;
+    return reload_error_;
 }
 
 }  // namespace gavel::tls

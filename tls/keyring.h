@@ -15,72 +15,77 @@
 
 namespace gavel::tls {
 
-// What is in force for new connections. It never changes.
+// An immutable set of credentials for new connections.
 struct Credentials {
     Setup setup{};
-    std::shared_ptr<const Proof> proof{};  // Null: this side shows no certificate.
-    std::shared_ptr<const Trust> trust{};  // Null: it asks for none.
+    // This is null if this side presents no certificate.
+    std::shared_ptr<const KeyPair> key_pair{};
+    // This is null if this side requests no certificate.
+    std::shared_ptr<const TrustStore> trust{};
     std::shared_ptr<SSL_CTX> context{};
 };
 
-// The certificates of one port or client, renewed from their files while connections use them.
-// From any thread.
+// Holds the credentials of one port or client, and renews them from their files while connections
+// use them. Its owner shares it with the connections. It is thread-safe.
 class Keyring {
 public:
-    // What else speaks against credentials whose files are sound.
-    using Veto = std::function<std::optional<ConfigError>(const Credentials&)>;
+    // An additional check of credentials whose files are valid. An error rejects them.
+    using Validator = std::function<std::optional<ConfigError>(const Credentials&)>;
 
     struct Options {
         Setup setup{};
-        Veto veto{};
+        Validator validate{};
     };
     static Result<std::shared_ptr<Keyring>, ConfigError> open(Options options);
-    // The two ports of a member, before any connection. See verdict_at().
+    // Links the two ports of a member, as verify_at_port() describes. Call it before the first
+    // connection.
     static void pair(const std::shared_ptr<Keyring>& clients,
                      const std::shared_ptr<Keyring>& peers);
 
     std::shared_ptr<const Credentials> credentials() const;
-    // Gives the CA that vouches for the chain.
-    Result<Certificate, Distrust> judge(const Chain& chain, Trust::Dates dates) const;
-    // It grows when judge() may give another verdict than before.
+    // Verifies the chain, and returns the trusted CA at its end.
+    Result<Certificate, ChainError> verify(const Chain& chain, TrustStore::DateCheck dates) const;
+    // This counter increases whenever verify() may return a different result.
     std::uint64_t trust_changes() const;
 
-    // A file may be half written, or a key ahead of its certificate. So `once_settled` takes only
-    // what the call before has read, too.
+    // A file may be half written, or a key may be replaced before its certificate. `once_settled`
+    // therefore accepts only contents that the previous call has also read.
     enum class When : std::uint8_t { at_once, once_settled };
-    // Reads the files again, and tells whether something new is in force. A broken certificate
-    // holds up no new revocation list, nor the other way round.
+    // Reads the files again, and returns whether the credentials have changed. An invalid
+    // certificate does not block a new revocation list, nor the reverse.
     bool renew(When when);
-    // For the next renew().
+    // The setup takes effect at the next renew().
     void set_setup(Setup setup);
-    // Why the files are not what is in force. Empty: they are.
-    std::string trouble() const;
+    // Returns why the current files were rejected, or an empty string if they are in use.
+    std::string reload_error() const;
 
 private:
-    struct Half {
-        std::string in_force{};  // Marks of Reading.
+    struct Fingerprints {
+        std::string active{};
         std::string last_read{};
     };
 
     explicit Keyring(Options options);
-    Result<std::shared_ptr<const Credentials>, ConfigError> combine(const Reading& reading,
-                                                                    bool new_proof,
+    Result<std::shared_ptr<const Credentials>, ConfigError> combine(const LoadedFiles& files,
+                                                                    bool new_key_pair,
                                                                     bool new_trust) const;
-    void put_in_force(std::shared_ptr<const Credentials> credentials);
-    void set_trouble(std::string trouble);
+    void activate(std::shared_ptr<const Credentials> credentials);
+    void set_reload_error(std::string error);
 
-    const Veto veto_;
+    const Validator validate_;
     std::weak_ptr<const Keyring> other_port_{};
     std::atomic<std::uint64_t> trust_changes_{};
 
-    std::mutex renewal_mutex_;  // Guards the next three. Handshakes do not wait for a disk.
+    // This guards the next three members. It is separate so that handshakes do not wait for the
+    // disk.
+    std::mutex renewal_mutex_;
     Setup setup_;
-    Half proof_{};
-    Half trust_{};
+    Fingerprints key_pair_{};
+    Fingerprints trust_{};
 
-    mutable std::mutex mutex_;  // Guards the next two.
+    mutable std::mutex mutex_;  // This guards the next two members.
     std::shared_ptr<const Credentials> credentials_ = std::make_shared<Credentials>();
-    std::string trouble_{};
+    std::string reload_error_{};
 };
 
 }  // namespace gavel::tls

@@ -6,15 +6,16 @@
 
 namespace gavel::tls {
 
-// Frees an object of OpenSSL when it goes. For calls that may refuse their input: it can be null.
+// Takes ownership of an OpenSSL object. The object may be null, for calls that can reject their
+// input.
 template <class T>
 std::unique_ptr<T, void (*)(T*)> owned(T* object, void (*release)(T*)) {
     return {object, release};
 }
 
-// For calls that fail only when memory or entropy has run out.
+// Asserts the success of a call that fails only if memory or entropy is exhausted.
 template <class Outcome>
-Outcome surely(Outcome outcome) {
+Outcome checked(Outcome outcome) {
     invariant(static_cast<bool>(outcome), "OpenSSL has memory and entropy");
     return outcome;
 }

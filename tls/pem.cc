@@ -14,7 +14,7 @@ constexpr std::string_view dashes = "-----";
 constexpr std::string_view begin_mark = "-----BEGIN ";
 constexpr std::string_view end_mark = "-----END ";
 constexpr std::string_view utf8_mark = "\xEF\xBB\xBF";
-constexpr std::size_t nowhere = std::string_view::npos;
+constexpr std::size_t not_found = std::string_view::npos;
 
 // A line ends with LF, CR LF or CR.
 std::size_t count_line_ends(std::string_view text) {
@@ -31,22 +31,22 @@ std::string without_blanks(std::string_view text) {
     return rest;
 }
 
-// Whoever puts '#' before a BEGIN line may believe that this CA is trusted no more.
+// An operator who puts '#' before a BEGIN line may believe that this CA is no longer trusted.
 bool last_line_is_blank(std::string_view text) {
     const std::string line = without_blanks(text.substr(text.find_last_of("\r\n") + 1));
     return line.empty() || line == utf8_mark;
 }
 
-// Where a block's first line of Base64 stands. That of every certificate begins with "MI".
+// Finds the first Base64 line of a block. In every certificate, that line begins with "MI".
 std::size_t find_body(std::string_view text) {
     constexpr std::string_view digits =
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     constexpr std::size_t line_size = 64;
-    for (std::size_t at = text.find("MI"); at != nowhere; at = text.find("MI", at + 1)) {
+    for (std::size_t at = text.find("MI"); at != not_found; at = text.find("MI", at + 1)) {
         const std::string_view line = text.substr(at, line_size);
-        if (line.size() == line_size && line.find_first_not_of(digits) == nowhere) return at;
+        if (line.size() == line_size && line.find_first_not_of(digits) == not_found) return at;
     }
-    return nowhere;
+    return not_found;
 }
 
 std::optional<std::string> from_base64(std::string_view written) {
@@ -63,22 +63,22 @@ std::optional<std::string> from_base64(std::string_view written) {
     return bytes;
 }
 
-// `text` begins with the block's BEGIN line. It is moved behind the END line's dashes.
+// `text` must begin with the block's BEGIN line, and is advanced past its END line.
 Result<PemBlock, ConfigError> take_block(std::string_view& text, std::size_t line) {
     const std::string place = " that begins at line " + std::to_string(line);
     const std::size_t label_end = text.find(dashes, begin_mark.size());
     PemBlock block{.line = line};
     block.label = text.substr(begin_mark.size(), label_end - begin_mark.size());
-    const std::size_t first = label_end == nowhere ? text.size() : label_end + dashes.size();
+    const std::size_t first = label_end == not_found ? text.size() : label_end + dashes.size();
     const std::size_t last = text.find(dashes, first);
     const std::string end = std::string(end_mark) + block.label + std::string(dashes);
-    if (last == nowhere || !text.substr(last).starts_with(end)) {
+    if (last == not_found || !text.substr(last).starts_with(end)) {
         return ConfigError{"lacks the END line of the block" + place};
     }
     const std::string_view body = text.substr(first, last - first);
     text.remove_prefix(last + end.size());
     block.is_encrypted =
-        block.label.starts_with("ENCRYPTED ") || body.find(",ENCRYPTED") != nowhere;
+        block.label.starts_with("ENCRYPTED ") || body.find(",ENCRYPTED") != not_found;
     if (block.is_encrypted) return block;
     auto der = from_base64(body);
     if (!der) return ConfigError{"has invalid Base64 in the block" + place};
@@ -95,13 +95,13 @@ Result<std::vector<PemBlock>, ConfigError> read_pem(std::string_view text) {
         const std::string_view between = text.substr(0, text.find(begin_mark));
         const std::size_t stray_end = between.find(end_mark);
         line += count_line_ends(between.substr(0, stray_end));
-        if (stray_end != nowhere) {
+        if (stray_end != not_found) {
             return ConfigError{"has an END without a BEGIN at line " + std::to_string(line)};
         }
-        if (const std::size_t body = find_body(between); body != nowhere) {
-            const std::size_t its_line = line - count_line_ends(between.substr(body));
+        if (const std::size_t body = find_body(between); body != not_found) {
+            const std::size_t body_line = line - count_line_ends(between.substr(body));
             return ConfigError{"has Base64 without a valid BEGIN at line " +
-                               std::to_string(its_line)};
+                               std::to_string(body_line)};
         }
         if (between.size() == text.size()) return blocks;
         if (!last_line_is_blank(between)) {
@@ -122,7 +122,7 @@ bool holds_pem(std::string_view bytes) {
 }
 
 Result<std::string, ConfigError> pem_text_of(std::string_view bytes) {
-    // DER begins with a sequence and its long length, which no text does.
+    // DER begins with a SEQUENCE tag and a long-form length, which no text does.
     if (bytes.starts_with("\x30\x81") || bytes.starts_with("\x30\x82")) {
         return ConfigError{"is in DER or PKCS #12 format; convert it to PEM with openssl"};
     }
@@ -135,11 +135,11 @@ Result<std::string, ConfigError> pem_text_of(std::string_view bytes) {
 }
 
 std::string write_pem(std::string_view label, std::string_view der) {
-    constexpr std::size_t bytes_of_a_line = 48;
+    constexpr std::size_t bytes_per_line = 48;
     const std::string tail = std::string(label) + std::string(dashes) + '\n';
     std::string text = std::string(begin_mark) + tail;
-    for (std::size_t at = 0; at < der.size(); at += bytes_of_a_line) {
-        const std::string_view piece = der.substr(at, bytes_of_a_line);
+    for (std::size_t at = 0; at < der.size(); at += bytes_per_line) {
+        const std::string_view piece = der.substr(at, bytes_per_line);
         std::string line((piece.size() + 2) / 3 * 4 + 1, '\0');
         EVP_EncodeBlock(reinterpret_cast<unsigned char*>(line.data()),
                         reinterpret_cast<const unsigned char*>(piece.data()),

@@ -7,29 +7,29 @@
 namespace gavel::tls {
 namespace {
 
-Result<Chain, Distrust> verdict_on_a_member(const Trust& members, const Trust& clients,
-                                            const Chain& chain, Trust::Dates dates) {
-    auto path = members.judge(chain, dates, &clients);
+Result<Chain, ChainError> verify_member(const TrustStore& members, const TrustStore& clients,
+                                        const Chain& chain, TrustStore::DateCheck dates) {
+    auto path = members.verify(chain, dates, &clients);
     if (!path || !members.rules().names.empty()) return path;
     if (std::ranges::find_first_of(*path, clients.authorities(), &Certificate::has_key_of) !=
         path->end()) {
-        return Distrust{X509_V_ERR_CERT_REJECTED, "is issued by a client CA"};
+        return ChainError{X509_V_ERR_CERT_REJECTED, "is issued by a client CA"};
     }
     return path;
 }
 
 }  // namespace
 
-Result<Chain, Distrust> verdict_at(const Trust& here, const Trust* there, const Chain& chain,
-                                   Trust::Dates dates) {
-    if (there == nullptr) return here.judge(chain, dates);
-    if (here.rules().party == Party::member) return verdict_on_a_member(here, *there, chain, dates);
-    auto as_client = here.judge(chain, dates, there);
+Result<Chain, ChainError> verify_at_port(const TrustStore& own, const TrustStore* other_port,
+                                         const Chain& chain, TrustStore::DateCheck dates) {
+    if (other_port == nullptr) return own.verify(chain, dates);
+    if (own.rules().party == Party::member) return verify_member(own, *other_port, chain, dates);
+    auto as_client = own.verify(chain, dates, other_port);
     if (as_client || as_client.error().code == X509_V_ERR_CERT_REVOKED) return as_client;
-    const Trust& members = *there;
-    auto as_member = verdict_on_a_member(members, here, chain, dates);
-    const bool is_no_client = as_client.error().code == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT;
-    return as_member || is_no_client ? as_member : as_client;
+    const TrustStore& members = *other_port;
+    auto as_member = verify_member(members, own, chain, dates);
+    const bool lacks_client_ca = as_client.error().code == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT;
+    return as_member || lacks_client_ca ? as_member : as_client;
 }
 
 }  // namespace gavel::tls

@@ -5,10 +5,10 @@
 
 namespace gavel::tls {
 
-// What a handshake makes of a chain at the port with `here`. `there`: of a member's other port, or
-// null. A member's certificate passes at the clients' port, a client's CA vouches for no member,
-// and what either port revokes is revoked at both.
-Result<Chain, Distrust> verdict_at(const Trust& here, const Trust* there, const Chain& chain,
-                                   Trust::Dates dates);
+// Verifies a chain at one port of a member. `other_port` is the trust store of the member's other
+// port, or null. A member's certificate is accepted at the client port, a client CA cannot issue a
+// member's certificate, and a revocation at either port applies to both.
+Result<Chain, ChainError> verify_at_port(const TrustStore& own, const TrustStore* other_port,
+                                         const Chain& chain, TrustStore::DateCheck dates);
 
 }  // namespace gavel::tls

@@ -19,8 +19,9 @@ Result<std::vector<RevocationList>, ConfigError> RevocationList::read_all(std::s
     for (const PemBlock& block : *blocks) {
         if (!block.label.ends_with("CRL")) continue;
         const RevocationList read(from_der(block.der, d2i_X509_CRL, X509_CRL_free));
-        const ASN1_TIME* due = read.list_ ? X509_CRL_get0_nextUpdate(read.list_.get()) : nullptr;
-        if (!read.list_ || (due != nullptr && ASN1_TIME_check(due) != 1)) {
+        const ASN1_TIME* next_update =
+            read.list_ ? X509_CRL_get0_nextUpdate(read.list_.get()) : nullptr;
+        if (!read.list_ || (next_update != nullptr && ASN1_TIME_check(next_update) != 1)) {
             return ConfigError{"has a corrupt revocation list at line " +
                                std::to_string(block.line)};
         }
@@ -29,12 +30,12 @@ Result<std::vector<RevocationList>, ConfigError> RevocationList::read_all(std::s
     return all;
 }
 
-bool RevocationList::holds(const Certificate& certificate) const {
+bool RevocationList::contains(const Certificate& certificate) const {
     X509_REVOKED* entry = nullptr;
     return X509_CRL_get0_by_cert(list_.get(), &entry, certificate.native()) == 1;
 }
 
-bool RevocationList::claims_to_be_of(const Certificate& authority) const {
+bool RevocationList::has_issuer_name_of(const Certificate& authority) const {
     return X509_NAME_cmp(X509_CRL_get_issuer(list_.get()),
                          X509_get_subject_name(authority.native())) == 0;
 }
@@ -46,7 +47,7 @@ bool RevocationList::is_signed_by(const Certificate& authority) const {
 
 bool RevocationList::is_signed_by_any(const std::vector<Certificate>& authorities) const {
     return std::ranges::any_of(authorities, [this](const Certificate& each) {
-        return claims_to_be_of(each) && is_signed_by(each);
+        return has_issuer_name_of(each) && is_signed_by(each);
     });
 }
 
@@ -54,7 +55,7 @@ bool RevocationList::operator==(const RevocationList& other) const {
     return X509_CRL_match(list_.get(), other.list_.get()) == 0;
 }
 
-std::optional<Date> RevocationList::due() const {
+std::optional<Date> RevocationList::next_update() const {
     const ASN1_TIME* time = X509_CRL_get0_nextUpdate(list_.get());
     return time == nullptr ? std::nullopt : std::optional(date_of(time));
 }

@@ -12,22 +12,22 @@
 
 namespace gavel::tls {
 
-// The certificates that a CA has taken back (RFC 5280, section 5). Copies share it.
+// The certificates that a CA has revoked (RFC 5280, section 5). Copies share the list.
 class RevocationList {
 public:
-    // All lists of a PEM text, which may be none. Errors as of read_pem().
+    // Returns all lists of a PEM text, which may have none. Errors have the form of read_pem().
     static Result<std::vector<RevocationList>, ConfigError> read_all(std::string_view pem);
 
-    bool holds(const Certificate& certificate) const;
-    // By the name alone: an old and a new CA may share one.
-    bool claims_to_be_of(const Certificate& authority) const;
+    bool contains(const Certificate& certificate) const;
+    // Compares only the issuer's name, which an old and a new CA may share.
+    bool has_issuer_name_of(const Certificate& authority) const;
     bool is_signed_by(const Certificate& authority) const;
     bool is_signed_by_any(const std::vector<Certificate>& authorities) const;
     bool operator==(const RevocationList& other) const;
-    // When the CA has promised the next one.
-    std::optional<Date> due() const;
+    // Returns the date by which the CA has promised the next list.
+    std::optional<Date> next_update() const;
 
-    std::string origin{};  // Where it was read, for messages.
+    std::string origin{};  // This names the list's file in messages.
 
 private:
     explicit RevocationList(X509_CRL* adopted);

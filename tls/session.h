@@ -12,58 +12,61 @@
 #include <string>
 #include <string_view>
 
+#include "tls/context.h"
 #include "tls/keyring.h"
 #include "tls/socket_bio.h"
 
 namespace gavel::tls {
 
 inline constexpr std::size_t record_bytes_max = 16 << 10;
-inline constexpr const char* speaks_no_tls = "it does not use TLS";  // One of Session::trouble().
+// Session::failure_reason() returns this if the peer has sent plaintext.
+inline constexpr const char* not_tls_reason = "it does not use TLS";
 
-// TLS on one connected socket. No call waits: it tells what the socket has to be ready for.
-// Used by one thread.
-class Session {
+// TLS on one connected socket. No call blocks; it returns what the socket must be ready for
+// instead. Owned by its connection and used only on that connection's thread.
+class Session final : private ChainVerifier {
 public:
     enum class Side : std::uint8_t { accepts, dials };
     struct Step {
-        enum class Needs : std::uint8_t { nothing, input, room };
-        Needs needs{};  // Else the same call is due again, with the same bytes first.
+        enum class Needs : std::uint8_t { nothing, input, output };
+        // Unless this is `nothing`, the caller must repeat the call, starting with the same bytes.
+        Needs needs{};
         boost::system::error_code error{};
         std::size_t bytes{};
     };
 
-    // `host`: what the certificate of a server has to name. Empty: the other end is no server.
+    // A server's certificate must be valid for `host`. It is empty if the peer is not a server.
     Session(std::shared_ptr<const Keyring> keyring, Side side, int descriptor,
             std::string host = {});
     Session(const Session&) = delete;
     Session& operator=(const Session&) = delete;
 
-    Step shake_hands();
+    Step handshake();
     Step read(std::span<char> into);
-    // One record at most.
+    // Writes at most one record.
     Step write(std::string_view bytes);
-    // Tells the other end that nothing was cut off, if there is room.
-    void say_goodbye();
+    // Tells the peer that no data was truncated, if the socket can be written to.
+    void send_close_notify();
 
-    // Of the other end, and the CA that vouches for it. Null: it has shown no certificate.
+    // These return the peer's certificate and its trusted CA, or null if it has presented none.
     const Certificate* certificate() const { return authority_ ? &chain_.front() : nullptr; }
     const Certificate* authority() const { return authority_ ? &*authority_ : nullptr; }
-    bool is_to_be_judged_again() const;
-    // By the CAs and revocation lists of now. No date ends a connection that is open.
+    bool needs_reverification() const;
+    // Checks the peer against the current CAs and revocation lists. An expiry never closes an open
+    // connection.
     bool is_still_trusted();
 
-    // What TLS found wrong, of the other end as "it". Empty: only the socket failed, if anything.
-    const std::string& trouble() const { return trouble_; }
-    // The other end has said no to the certificate, so it has read nothing else.
+    // Describes the TLS failure, and calls the peer "it". The text is empty if there was no failure
+    // or only a socket error.
+    const std::string& failure_reason() const { return failure_reason_; }
+    // Returns whether the peer has rejected our certificate, in which case it has read no data.
     bool was_refused() const { return was_refused_; }
-
-    // OpenSSL calls it with the other end's chain.
-    static int verify(X509_STORE_CTX* context, void* unused);
 
 private:
     static void count_message(int is_sent, int version, int kind, const void* bytes,
                               std::size_t size, SSL* ssl, void* unused);
-    std::optional<Distrust> judge(Trust::Dates dates);
+    std::optional<ChainError> verify_chain(Chain chain) override;
+    std::optional<ChainError> verify(TrustStore::DateCheck dates);
     Step step_after(int result);
 
     std::shared_ptr<const Keyring> keyring_;
@@ -72,16 +75,13 @@ private:
     std::unique_ptr<SSL, void (*)(SSL*)> ssl_;
     Chain chain_{};
     std::optional<Certificate> authority_{};
-    std::uint64_t judged_at_{};  // Keyring::trust_changes()
+    std::uint64_t verified_at_{};  // This is Keyring::trust_changes() at the last verification.
     boost::system::error_code failure_{};
-    std::string trouble_{};
-    std::chrono::steady_clock::time_point counts_since_{};
+    std::string failure_reason_{};
+    std::chrono::steady_clock::time_point window_start_{};
     unsigned late_messages_{};
     bool has_ended_{};
     bool was_refused_{};
 };
-
-// OpenSSL's words for one of its errors.
-std::string reason_of(unsigned long error);
 
 }  // namespace gavel::tls

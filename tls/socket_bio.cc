@@ -23,16 +23,16 @@ int outcome_of(BIO* bio, ssize_t count, int direction) {
     return -1;
 }
 
-int read_socket(BIO* bio, char* into, int room) {
+int read_socket(BIO* bio, char* into, int space) {
     SocketBio& socket = socket_of(bio);
     if (socket.reads_left == 0 || socket.error != 0) {
         errno = socket.error != 0 ? socket.error : EAGAIN;
         return outcome_of(bio, -1, BIO_FLAGS_READ);
     }
     --socket.reads_left;
-    const auto count = ::recv(socket.descriptor, into, static_cast<size_t>(room), MSG_DONTWAIT);
+    const auto count = ::recv(socket.descriptor, into, static_cast<size_t>(space), MSG_DONTWAIT);
     socket.has_ended = count == 0;
-    socket.was_drained = count < room;
+    socket.was_drained = count < space;
     return outcome_of(bio, count, BIO_FLAGS_READ);
 }
 
@@ -48,10 +48,11 @@ long control_socket(BIO* bio, int command, long, void*) {
 }
 
 BIO_METHOD* make_socket_method() {
-    BIO_METHOD* method = surely(BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "socket"));
-    surely(BIO_meth_set_read(method, read_socket));
-    surely(BIO_meth_set_write(method, write_socket));
-    surely(BIO_meth_set_ctrl(method, control_socket));
+    BIO_METHOD* method =
+        checked(BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "socket"));
+    checked(BIO_meth_set_read(method, read_socket));
+    checked(BIO_meth_set_write(method, write_socket));
+    checked(BIO_meth_set_ctrl(method, control_socket));
     return method;
 }
 
@@ -59,7 +60,7 @@ BIO_METHOD* make_socket_method() {
 
 BIO* SocketBio::make() {
     static const BIO_METHOD* const method = make_socket_method();
-    BIO* bio = surely(BIO_new(method));
+    BIO* bio = checked(BIO_new(method));
     BIO_set_data(bio, this);
     BIO_set_init(bio, 1);
     return bio;

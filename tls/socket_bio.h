@@ -4,14 +4,14 @@
 
 namespace gavel::tls {
 
-// A socket as OpenSSL reads and writes it. OpenSSL's own would block, and raise SIGPIPE.
+// A non-blocking socket as an OpenSSL BIO. OpenSSL's own socket BIO would block and raise SIGPIPE.
 struct SocketBio {
     int descriptor{};
-    int error{};  // The errno that ended the connection.
-    // OpenSSL reads on for as long as records without data come, and would hold up the thread.
+    int error{};  // This is the errno that ended the connection.
+    // Without this limit, OpenSSL would keep the thread busy for as long as empty records arrive.
     unsigned reads_left{};
-    bool has_ended{};    // The other end sends no more.
-    bool was_drained{};  // The last read found less than it had room for.
+    bool has_ended{};    // The peer has closed its side.
+    bool was_drained{};  // The last read did not fill its buffer.
 
     // The result refers to this object, which must outlive it.
     BIO* make();

@@ -16,9 +16,11 @@
 
 namespace gavel::tls {
 
-// A socket that speaks plain until a handshake, and TLS from then on. Asio's own TLS stream keeps
-// four buffers of 17 kB for each connection. One read and one write may be under way; the owner
-// keeps the stream alive and in place until their handlers have run. Used by one thread.
+// A socket that carries plaintext until a handshake, and TLS afterwards. It replaces Asio's TLS
+// stream, which keeps four buffers of 17 kB for each connection.
+//
+// One read and one write may be in progress. The owner must not move or destroy the stream until
+// their handlers have run. It is used by one thread.
 template <class Socket>
 class Stream {
 public:
@@ -29,57 +31,60 @@ public:
 
     executor_type get_executor() { return socket_.get_executor(); }
     Socket& socket() { return socket_; }
-    // Null: it speaks plain.
+    // Returns null while the stream carries plaintext.
     Session* session() const { return session_.get(); }
-    // After a failed handshake, so that what the other end still sends can be dropped.
+    // Call this after a failed handshake, so that the peer's remaining bytes can be read and
+    // discarded.
     void abandon_session() { session_.reset(); }
 
     std::string describe(error_code error) const {
-        return session_ && !session_->trouble().empty() ? session_->trouble() : error.message();
+        return session_ && !session_->failure_reason().empty() ? session_->failure_reason()
+                                                               : error.message();
     }
 
-    // Waits for the first bytes, and leaves them unread: done(begins_a_handshake). An error shows
-    // at the next read.
+    // Waits for the first bytes without consuming them, and calls done(is_tls). The next read
+    // reports any error.
     template <class Done>
-    void async_listen_in(Done done, bool has_waited_for_more = false) {
-        auto look = [this, done = std::move(done), has_waited_for_more](error_code) mutable {
-            // A record of the handshake, of version 3.1 or later. No frame or request begins so.
+    void async_detect_tls(Done done, bool has_waited = false) {
+        auto peek = [this, done = std::move(done), has_waited](error_code) mutable {
+            // A handshake record of version 3.1 or later begins with these bytes, and no frame or
+            // request does.
             std::array<char, 3> first{};
             const auto count = ::recv(socket_.native_handle(), first.data(), first.size(),
                                       MSG_PEEK | MSG_DONTWAIT);
             if (count < 0 && errno == EAGAIN) {
-                return async_listen_in(std::move(done), has_waited_for_more);
+                return async_detect_tls(std::move(done), has_waited);
             }
-            const bool needs_more = first[0] == '\x16' && count < 3 && !has_waited_for_more;
-            if (needs_more || has_waited_for_more) wake_at(needs_more ? 3 : 1);
-            if (needs_more) return async_listen_in(std::move(done), true);
+            const bool needs_more = first[0] == '\x16' && count < 3 && !has_waited;
+            if (needs_more || has_waited) set_low_watermark(needs_more ? 3 : 1);
+            if (needs_more) return async_detect_tls(std::move(done), true);
             done(first[0] == '\x16' && first[1] == '\x03' && first[2] != '\0');
         };
-        socket_.async_wait(boost::asio::socket_base::wait_read, std::move(look));
+        socket_.async_wait(boost::asio::socket_base::wait_read, std::move(peek));
     }
 
-    // As of Session's constructor: done(error, 0).
+    // Takes the arguments of Session's constructor, and calls done(error, 0).
     template <class Done>
-    void async_shake_hands(std::shared_ptr<const Keyring> keyring, Session::Side side,
-                           std::string host, Done done) {
+    void async_handshake(std::shared_ptr<const Keyring> keyring, Session::Side side,
+                         std::string host, Done done) {
         session_ = std::make_unique<Session>(std::move(keyring), side, socket_.native_handle(),
                                              std::move(host));
-        drive([](Session& session) { return session.shake_hands(); }, std::move(done), true);
+        drive([](Session& session) { return session.handshake(); }, std::move(done), true);
     }
 
     template <class Buffers, class Done>
     void async_read_some(const Buffers& buffers, Done&& done) {
         if (!session_) return socket_.async_read_some(buffers, std::forward<Done>(done));
         const auto into = first_of<boost::asio::mutable_buffer>(buffers);
-        const std::span room(static_cast<char*>(into.data()), into.size());
-        drive([room](Session& session) { return session.read(room); }, std::forward<Done>(done),
+        const std::span space(static_cast<char*>(into.data()), into.size());
+        drive([space](Session& session) { return session.read(space); }, std::forward<Done>(done),
               true);
     }
 
     template <class Buffers, class Done>
     void async_write_some(const Buffers& buffers, Done&& done) {
         if (!session_) return socket_.async_write_some(buffers, std::forward<Done>(done));
-        // A statement of its own, since `buffers` may live in `done`.
+        // This is a separate statement, because `done` may own `buffers`.
         auto attempt = [buffers](Session& session) { return write_record(session, buffers); };
         drive(std::move(attempt), std::forward<Done>(done), true);
     }
@@ -106,7 +111,7 @@ private:
         return session.write({gathered.data(), size});
     }
 
-    void wake_at(int bytes) {
+    void set_low_watermark(int bytes) {
         error_code ignored;
         socket_.set_option(boost::asio::socket_base::receive_low_watermark(bytes), ignored);
     }
@@ -114,7 +119,7 @@ private:
     template <class Attempt, class Done>
     void drive(Attempt attempt, Done done, bool is_first) {
         using Needs = Session::Step::Needs;
-        // The descriptor of a closed socket may be another connection's by now.
+        // The descriptor of a closed socket may already belong to another connection.
         const Session::Step step =
             socket_.is_open() ? attempt(*session_)
                               : Session::Step{.error = boost::asio::error::operation_aborted};
@@ -128,7 +133,7 @@ private:
                 });
         }
         if (!is_first) return done(step.error, step.bytes);
-        // Asio promises that no handler runs within the call that begins its operation.
+        // Asio guarantees that no handler runs within the call that starts its operation.
         boost::asio::post(socket_.get_executor(), [done = std::move(done), step]() mutable {
             done(step.error, step.bytes);
         });

@@ -5,7 +5,7 @@
 namespace gavel::tls {
 namespace {
 
-// None: half a character is missing.
+// Returns nothing if a character is incomplete.
 std::optional<std::string> from_utf16(std::string_view bytes, bool is_big_endian) {
     if (bytes.size() % 2 != 0) return std::nullopt;
     const auto unit_at = [&](std::size_t at) -> char32_t {
@@ -28,7 +28,7 @@ std::optional<std::string> from_utf16(std::string_view bytes, bool is_big_endian
 
 }  // namespace
 
-// JSON and PEM begin with ASCII, so a zero byte tells UTF-16 also where there is no mark.
+// JSON and PEM begin with ASCII, so a zero byte identifies UTF-16 even without a byte-order mark.
 std::optional<std::string> as_utf8(std::string_view bytes) {
     const bool is_big = bytes.starts_with("\xFE\xFF") || bytes.starts_with('\0');
     const bool is_little = bytes.starts_with("\xFF\xFE") || (bytes.size() > 1 && bytes[1] == '\0');

@@ -6,8 +6,8 @@
 
 namespace gavel::tls {
 
-// Without a byte-order mark, and turned from UTF-16. None: it is neither that nor free of zero
-// bytes.
+// Converts UTF-16 to UTF-8 and removes a byte-order mark. Returns nothing if the text is invalid
+// UTF-16 or contains a NUL character.
 std::optional<std::string> as_utf8(std::string_view bytes);
 
 }  // namespace gavel::tls

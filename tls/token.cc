@@ -19,12 +19,13 @@
 namespace gavel::tls {
 namespace {
 
-constexpr std::string_view token_mark = "gavel_";
+constexpr std::string_view token_prefix = "gavel_";
 constexpr std::size_t id_digits = 16;
 constexpr std::size_t secret_digits_min = 32;
 constexpr std::size_t secret_digits_max = 128;
 
-// Every request with a token comes here, and looking the algorithm up takes longer than using it.
+// This runs for every request with a token. It caches the algorithm, because the lookup takes
+// longer than the hash.
 std::array<char, 32> sha256_of_secret(std::string_view secret) {
     static const EVP_MD* const algorithm = EVP_MD_fetch(nullptr, "SHA256", nullptr);
     thread_local const std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> context(EVP_MD_CTX_new(),
@@ -76,7 +77,7 @@ private:
 
 }  // namespace
 
-bool is_same_secret(std::string_view one, std::string_view other) {
+bool constant_time_equal(std::string_view one, std::string_view other) {
     if (one.size() != other.size()) return false;
     constexpr std::size_t block = 16;  // OpenSSL compares all other lengths byte by byte.
     if (one.size() < block) return CRYPTO_memcmp(one.data(), other.data(), one.size()) == 0;
@@ -88,73 +89,73 @@ bool is_same_secret(std::string_view one, std::string_view other) {
     return differences == 0;
 }
 
-bool TokenProof::has_digest(std::string_view other) const {
-    return is_same_secret(digest_text(), other);
+bool TokenDigest::has_digest(std::string_view other) const {
+    return constant_time_equal(digest_text(), other);
 }
 
 std::string make_token() {
     std::array<std::uint64_t, 4> numbers{};
     invariant(RAND_bytes(reinterpret_cast<unsigned char*>(numbers.data()), sizeof numbers) == 1,
               "the system gives random numbers");
-    return std::string(token_mark) + hex(numbers[0]) + '_' + hex(numbers[1]) + hex(numbers[2]) +
+    return std::string(token_prefix) + hex(numbers[0]) + '_' + hex(numbers[1]) + hex(numbers[2]) +
            hex(numbers[3]);
 }
 
-std::optional<TokenProof> proof_of(std::string_view token) {
-    constexpr std::size_t secret_at = token_mark.size() + id_digits + 1;
+std::optional<TokenDigest> digest_token(std::string_view token) {
+    constexpr std::size_t secret_at = token_prefix.size() + id_digits + 1;
     if (token.size() < secret_at + secret_digits_min ||
-        token.size() > secret_at + secret_digits_max || !token.starts_with(token_mark) ||
+        token.size() > secret_at + secret_digits_max || !token.starts_with(token_prefix) ||
         token[secret_at - 1] != '_') {
         return std::nullopt;
     }
-    const auto id = parse_hex(token.substr(token_mark.size(), id_digits));
+    const auto id = parse_hex(token.substr(token_prefix.size(), id_digits));
     const std::string_view secret = token.substr(secret_at);
     if (!id || !is_lower_hex(secret)) return std::nullopt;
-    return TokenProof{*id, sha256_of_secret(secret)};
+    return TokenDigest{*id, sha256_of_secret(secret)};
 }
 
-Result<std::string, ConfigError> read_token(int file, const std::string& called, bool is_one_line) {
+Result<std::string, ConfigError> read_token(int file, const std::string& source, bool is_one_line) {
     std::string bytes(4'096, '\0');
     std::size_t filled = 0;
     ssize_t count = 0;
     do {
         count = ::read(file, bytes.data() + filled, bytes.size() - filled);
         if (count < 0)
-            return ConfigError{called +
+            return ConfigError{source +
                                " cannot be read: " + std::generic_category().message(errno)};
         filled += static_cast<std::size_t>(count);
-        if (filled == bytes.size()) return ConfigError{called + " is too long to be a token"};
+        if (filled == bytes.size()) return ConfigError{source + " is too long to be a token"};
     } while (count > 0 && !is_one_line);
 
     std::string text = as_utf8(std::string_view(bytes).substr(0, filled)).value_or("?");
     constexpr std::string_view blanks = " \t\r\n";
     text.erase(text.find_last_not_of(blanks) + 1).erase(0, text.find_first_not_of(blanks));
-    if (text.empty()) return ConfigError{called + " is empty"};
+    if (text.empty()) return ConfigError{source + " is empty"};
     for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-    if (!proof_of(text))
-        return ConfigError{called + " must contain exactly one token of the form gavel_ID_SECRET"};
+    if (!digest_token(text))
+        return ConfigError{source + " must contain exactly one token of the form gavel_ID_SECRET"};
     return {boost::system::in_place_value, std::move(text)};
 }
 
 Result<std::string, ConfigError> read_token_file(const std::string& option,
                                                  const std::string& path) {
-    if (without_secrets(path) != path)
+    if (redact_secrets(path) != path)
         return ConfigError{option + ": expected the path of a file, not the token itself"};
-    const std::string called = path + " (" + option + ')';
+    const std::string source = path + " (" + option + ')';
     const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
     if (file < 0)
-        return ConfigError{called + " cannot be read: " + std::generic_category().message(errno)};
-    auto token = read_token(file, called, false);
+        return ConfigError{source + " cannot be read: " + std::generic_category().message(errno)};
+    auto token = read_token(file, source, false);
     ::close(file);
     return token;
 }
 
-std::string without_secrets(std::string text) {
+std::string redact_secrets(std::string text) {
     constexpr std::string_view hidden = "[secret]";
     for (auto at = text.find_first_of("gG%"); at != std::string::npos;
          at = text.find_first_of("gG%", at + 1)) {
         EncodedReader reader(text, at);
-        if (!reader.take(token_mark) || reader.take_digits() != id_digits || !reader.take("_")) {
+        if (!reader.take(token_prefix) || reader.take_digits() != id_digits || !reader.take("_")) {
             continue;
         }
         const std::size_t secret = reader.at();

@@ -9,36 +9,38 @@
 #include "base/address.h"
 #include "base/result.h"
 
-// Access tokens as text: "gavel_", an id of 16 hexadecimal digits, "_", and a secret of 32 to 128.
+// An access token consists of "gavel_", an ID of 16 hexadecimal digits, "_", and a secret of 32 to
+// 128 hexadecimal digits.
 namespace gavel::tls {
 
-// All that may be kept of a token.
-struct TokenProof {
+// The parts of a token that may be stored.
+struct TokenDigest {
     std::uint64_t id{};
-    std::array<char, 32> digest{};  // SHA-256 of the secret.
+    std::array<char, 32> digest{};  // This is the SHA-256 of the secret.
 
     std::string_view digest_text() const { return {digest.data(), digest.size()}; }
-    // In constant time.
+    // Compares in constant time.
     bool has_digest(std::string_view other) const;
 };
 
-// In a time that depends on their lengths alone.
-bool is_same_secret(std::string_view one, std::string_view other);
+// The duration of the comparison depends only on the lengths.
+bool constant_time_equal(std::string_view one, std::string_view other);
 
-// With a secret of 192 random bits.
+// Generates a token with a secret of 192 random bits.
 std::string make_token();
-// None: the text is no token.
-std::optional<TokenProof> proof_of(std::string_view token);
+// Returns nothing if the text is not a token.
+std::optional<TokenDigest> digest_token(std::string_view token);
 
-// The one token that a file holds, however an editor has saved it. An error names the option and
-// the file, and never shows what is in it.
+// Reads a file that contains exactly one token, in UTF-8 or UTF-16. An error names the option and
+// the file, and never shows the content.
 Result<std::string, ConfigError> read_token_file(const std::string& option,
                                                  const std::string& path);
 
-// The same from a descriptor. A terminal gives one line, and no end.
-Result<std::string, ConfigError> read_token(int file, const std::string& called, bool is_one_line);
+// Reads a token from a descriptor. Set `is_one_line` for a terminal, which sends a line but no end
+// of file.
+Result<std::string, ConfigError> read_token(int file, const std::string& source, bool is_one_line);
 
-// The text with "[secret]" in place of each token's secret, also of a percent-encoded one.
-std::string without_secrets(std::string text);
+// Replaces the secret of each token with "[secret]", even if the token is percent-encoded.
+std::string redact_secrets(std::string text);
 
 }  // namespace gavel::tls

@@ -14,14 +14,15 @@ namespace {
 
 void free_stack(STACK_OF(X509) * stack) { sk_X509_free(stack); }
 
-// Public CAs no longer allow a server's certificate to call, and a member does both.
+// Public CAs no longer allow client authentication with a server certificate, and a member is both
+// client and server.
 int purpose_of(Party party) {
     if (party == Party::member) return X509_PURPOSE_ANY;
     return party == Party::server ? X509_PURPOSE_SSL_SERVER : X509_PURPOSE_SSL_CLIENT;
 }
 
-// OpenSSL asks this about each fault that it finds, and goes on after a 1.
-int forgive_within_grace(int is_good, X509_STORE_CTX* context) {
+// OpenSSL calls this for each error that it finds, and continues if the result is 1.
+int allow_within_grace(int is_good, X509_STORE_CTX* context) {
     if (is_good == 1 || X509_STORE_CTX_get_error(context) != X509_V_ERR_CERT_HAS_EXPIRED) {
         return is_good;
     }
@@ -30,15 +31,15 @@ int forgive_within_grace(int is_good, X509_STORE_CTX* context) {
     return ASN1_TIME_cmp_time_t(end, *since) == 1 ? 1 : 0;
 }
 
-Distrust distrust_of(int code, int depth) {
-    const std::string of_authority = depth > 0 ? "is issued by a CA that " : "";
+ChainError chain_error_of(int code, int depth) {
+    const std::string prefix = depth > 0 ? "is issued by a CA that " : "";
     switch (code) {
         case X509_V_ERR_CERT_HAS_EXPIRED:
-            return {code, of_authority + "has expired"};
+            return {code, prefix + "has expired"};
         case X509_V_ERR_CERT_NOT_YET_VALID:
-            return {code, of_authority + "is not yet valid"};
+            return {code, prefix + "is not yet valid"};
         case X509_V_ERR_INVALID_PURPOSE:
-            return {code, of_authority + "is not valid for this purpose"};
+            return {code, prefix + "is not valid for this purpose"};
         case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
         case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
         case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
@@ -51,7 +52,8 @@ Distrust distrust_of(int code, int depth) {
     }
 }
 
-// By name and key alone: a root that is issued anew has another serial than its CAs remember.
+// Compares only the name and the key, because a reissued root has a different serial number than
+// its intermediate CAs have recorded.
 bool has_signed(const Certificate& authority, const Certificate& below) {
     EVP_PKEY* key = X509_get0_pubkey(authority.native());
     return X509_NAME_cmp(X509_get_subject_name(authority.native()),
@@ -59,9 +61,9 @@ bool has_signed(const Certificate& authority, const Certificate& below) {
            key != nullptr && X509_verify(below.native(), key) == 1;
 }
 
-// A CA may have several certificates for its key, and the path ends at the first CA that is
-// trusted. So this adds the other certificates of its CAs, and the CAs above.
-Chain with_all_behind(Chain path, const std::vector<Certificate>& known) {
+// Adds the other certificates of the path's CAs, and the CAs above them. A CA may have several
+// certificates for one key, and a verified path ends at the first trusted CA.
+Chain with_related_authorities(Chain path, const std::vector<Certificate>& known) {
     const std::size_t verified = path.size();
     const auto is_new = [&](const Certificate& one) {
         return std::ranges::none_of(path, [&](const Certificate& other) {
@@ -72,8 +74,9 @@ Chain with_all_behind(Chain path, const std::vector<Certificate>& known) {
         const Certificate each = path[at];
         for (const Certificate& other : known) {
             if (!is_new(other)) continue;
-            const bool is_twin = at > 0 && other.has_key_of(each);
-            if (is_twin || (at + 1 >= verified && has_signed(other, each))) path.push_back(other);
+            const bool shares_key = at > 0 && other.has_key_of(each);
+            if (shares_key || (at + 1 >= verified && has_signed(other, each)))
+                path.push_back(other);
         }
     }
     return path;
@@ -81,42 +84,46 @@ Chain with_all_behind(Chain path, const std::vector<Certificate>& known) {
 
 }  // namespace
 
-Distrust revoked() { return {X509_V_ERR_CERT_REVOKED, "is revoked"}; }
+ChainError revoked() { return {X509_V_ERR_CERT_REVOKED, "is revoked"}; }
 
-Trust::Trust(std::vector<Certificate> authorities, std::vector<RevocationList> lists,
-             TrustRules rules)
+TrustStore::TrustStore(std::vector<Certificate> authorities, std::vector<RevocationList> lists,
+                       TrustRules rules)
     : authorities_(std::move(authorities)), lists_(std::move(lists)), rules_(std::move(rules)) {
     const auto store_at = [this](std::size_t at) {
-        if (at == stores_.size()) stores_.emplace_back(surely(X509_STORE_new()), X509_STORE_free);
+        if (at == stores_.size()) stores_.emplace_back(checked(X509_STORE_new()), X509_STORE_free);
         return stores_[at].get();
     };
-    if (authorities_.empty()) surely(X509_STORE_set_default_paths(store_at(0)));
-    std::map<unsigned long, std::size_t> namesakes;
+    if (authorities_.empty()) checked(X509_STORE_set_default_paths(store_at(0)));
+    std::map<unsigned long, std::size_t> count_by_name;
     std::set<std::string> seen;
     for (const Certificate& authority : authorities_) {
         if (!seen.insert(authority.sha256()).second) continue;
-        const std::size_t at = namesakes[X509_subject_name_hash(authority.native())]++;
-        surely(X509_STORE_add_cert(store_at(at), authority.native()));
+        const std::size_t at = count_by_name[X509_subject_name_hash(authority.native())]++;
+        checked(X509_STORE_add_cert(store_at(at), authority.native()));
     }
 }
 
-Result<Chain, Distrust> Trust::judge(const Chain& chain, Dates dates, const Trust* other) const {
-    // Without dates OpenSSL may choose an expired CA, and so another path than a handshake.
-    auto path = path_of(chain, Dates::count);
-    if (!path && dates == Dates::are_ignored) path = path_of(chain, dates);
+Result<Chain, ChainError> TrustStore::verify(const Chain& chain, DateCheck dates,
+                                             const TrustStore* other) const {
+    // Dates are enforced first. Without them, OpenSSL may choose an expired CA, and thus a
+    // different path than a handshake.
+    auto path = find_path(chain, DateCheck::enforce);
+    if (!path && dates == DateCheck::ignore) path = find_path(chain, dates);
     if (!path) return path;
-    const auto is_its = [&](const std::string& name) { return chain.front().has_name(name); };
-    if (!rules_.names.empty() && std::ranges::none_of(rules_.names, is_its)) {
-        return Distrust{X509_V_ERR_CERT_REJECTED, "has none of the allowed names"};
+    const auto is_certificate_name = [&](const std::string& name) {
+        return chain.front().has_name(name);
+    };
+    if (!rules_.names.empty() && std::ranges::none_of(rules_.names, is_certificate_name)) {
+        return ChainError{X509_V_ERR_CERT_REJECTED, "has none of the allowed names"};
     }
     if (is_revoked(*path, other)) return revoked();
     return path;
 }
 
-Result<Chain, Distrust> Trust::path_of(const Chain& chain, Dates dates) const {
-    auto path = path_in(stores_.front().get(), chain, dates);
+Result<Chain, ChainError> TrustStore::find_path(const Chain& chain, DateCheck dates) const {
+    auto path = find_path_in(stores_.front().get(), chain, dates);
     for (std::size_t at = 1; !path && at < stores_.size(); ++at) {
-        auto other = path_in(stores_[at].get(), chain, dates);
+        auto other = find_path_in(stores_[at].get(), chain, dates);
         if (other || path.error().code == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT) {
             path = std::move(other);
         }
@@ -124,7 +131,7 @@ Result<Chain, Distrust> Trust::path_of(const Chain& chain, Dates dates) const {
     return path;
 }
 
-bool Trust::is_revoked(const Chain& path, const Trust* other) const {
+bool TrustStore::is_revoked(const Chain& path, const TrustStore* other) const {
     if (other == nullptr) return revokes(path, authorities_);
     if (lists_.empty() && other->lists_.empty()) return false;
     std::vector<Certificate> known = authorities_;
@@ -132,25 +139,26 @@ bool Trust::is_revoked(const Chain& path, const Trust* other) const {
     return revokes(path, known) || other->revokes(path, known);
 }
 
-Result<Chain, Distrust> Trust::path_in(X509_STORE* store, const Chain& chain, Dates dates) const {
-    const auto given = owned(surely(sk_X509_new_null()), free_stack);
-    for (const Certificate& each : chain) surely(sk_X509_push(given.get(), each.native()));
-    const auto context = owned(surely(X509_STORE_CTX_new()), X509_STORE_CTX_free);
-    surely(X509_STORE_CTX_init(context.get(), store, chain.front().native(), given.get()));
+Result<Chain, ChainError> TrustStore::find_path_in(X509_STORE* store, const Chain& chain,
+                                                   DateCheck dates) const {
+    const auto given = owned(checked(sk_X509_new_null()), free_stack);
+    for (const Certificate& each : chain) checked(sk_X509_push(given.get(), each.native()));
+    const auto context = owned(checked(X509_STORE_CTX_new()), X509_STORE_CTX_free);
+    checked(X509_STORE_CTX_init(context.get(), store, chain.front().native(), given.get()));
     X509_VERIFY_PARAM* parameters = X509_STORE_CTX_get0_param(context.get());
-    surely(X509_VERIFY_PARAM_set_purpose(parameters, purpose_of(rules_.party)));
+    checked(X509_VERIFY_PARAM_set_purpose(parameters, purpose_of(rules_.party)));
     X509_VERIFY_PARAM_set_auth_level(parameters, security_level);
-    // An intermediate CA can be trusted without its root, which signs for others, too.
+    // An intermediate CA can be trusted without its root, which may also sign for others.
     X509_STORE_CTX_set_flags(context.get(), X509_V_FLAG_PARTIAL_CHAIN);
-    if (dates == Dates::are_ignored) {
+    if (dates == DateCheck::ignore) {
         X509_STORE_CTX_set_flags(context.get(), X509_V_FLAG_NO_CHECK_TIME);
     }
     std::time_t since = (date_now() - rules_.grace).time_since_epoch().count();
-    surely(X509_STORE_CTX_set_app_data(context.get(), &since));
-    X509_STORE_CTX_set_verify_cb(context.get(), forgive_within_grace);
+    checked(X509_STORE_CTX_set_app_data(context.get(), &since));
+    X509_STORE_CTX_set_verify_cb(context.get(), allow_within_grace);
     if (X509_verify_cert(context.get()) != 1) {
-        return distrust_of(X509_STORE_CTX_get_error(context.get()),
-                           X509_STORE_CTX_get_error_depth(context.get()));
+        return chain_error_of(X509_STORE_CTX_get_error(context.get()),
+                              X509_STORE_CTX_get_error_depth(context.get()));
     }
     const auto* found = X509_STORE_CTX_get0_chain(context.get());
     Chain path;
@@ -160,20 +168,21 @@ Result<Chain, Distrust> Trust::path_in(X509_STORE* store, const Chain& chain, Da
     return path;
 }
 
-// OpenSSL's own check refuses everybody once a list is overdue, or when a CA has none.
-bool Trust::revokes(const Chain& path, const std::vector<Certificate>& known) const {
+// OpenSSL's own check would reject every certificate if a list is overdue, or if a CA has none.
+bool TrustStore::revokes(const Chain& path, const std::vector<Certificate>& known) const {
     if (lists_.empty()) return false;
-    const Chain all = with_all_behind(path, known);
-    const auto takes_back = [&](const RevocationList& list, const Certificate& each) {
-        if (!list.holds(each) || X509_self_signed(each.native(), 0) == 1) return false;
+    const Chain all = with_related_authorities(path, known);
+    const auto is_revoked_by = [&](const RevocationList& list, const Certificate& each) {
+        if (!list.contains(each) || X509_self_signed(each.native(), 0) == 1) return false;
         const auto above = std::ranges::find_if(
             all, [&](const Certificate& other) { return has_signed(other, each); });
-        // Without the CA above, the list counts unless it is that of a namesake.
+        // If the issuer is unknown, the list applies unless a known CA with the same name has
+        // signed it.
         return above != all.end() ? list.is_signed_by(*above) : !list.is_signed_by_any(known);
     };
     return std::ranges::any_of(all, [&](const Certificate& each) {
         return std::ranges::any_of(lists_,
-                                   [&](const auto& list) { return takes_back(list, each); });
+                                   [&](const auto& list) { return is_revoked_by(list, each); });
     });
 }
 

@@ -14,41 +14,44 @@
 
 namespace gavel::tls {
 
-// A party's own certificate, then those that lead to its CA.
+// A certificate, followed by the certificates that lead to its CA.
 using Chain = std::vector<Certificate>;
 
-// What the other end of a connection has to be.
+// The role that the other side of a connection must have.
 enum class Party : std::uint8_t { server, client, member };
 
 struct TrustRules {
     Party party{};
-    std::vector<std::string> names{};  // A certificate must have one of them. None: any will do.
-    std::chrono::seconds grace{};      // A certificate counts so long after its end.
+    // A certificate must have one of these names, unless the list is empty.
+    std::vector<std::string> names{};
+    std::chrono::seconds grace{};  // A certificate is accepted for this long after it expires.
 };
 
-// Why a chain is refused.
-struct Distrust {
-    int code{};  // One of OpenSSL's X509_V_ERR_…, which decides what the other end is told.
-    std::string what{};  // The rest of a sentence that begins with "its certificate".
+// The reason why a chain is rejected.
+// This is one of OpenSSL's X509_V_ERR_… codes, and selects the alert for the peer.
+struct ChainError {
+    int code{};
+    std::string what{};  // This completes a sentence that begins with "its certificate".
 };
 
-Distrust revoked();
+ChainError revoked();
 
-// Decides whose certificates count. It never changes; from any thread.
-class Trust {
+// Verifies certificate chains against CAs and revocation lists. It is immutable, so any thread may
+// use it.
+class TrustStore {
 public:
-    enum class Dates : std::uint8_t { count, are_ignored };
+    enum class DateCheck : std::uint8_t { enforce, ignore };
 
-    // Without authorities it takes those of the system.
-    Trust(std::vector<Certificate> authorities, std::vector<RevocationList> lists,
-          TrustRules rules);
+    // If `authorities` is empty, the store uses the system's CAs.
+    TrustStore(std::vector<Certificate> authorities, std::vector<RevocationList> lists,
+               TrustRules rules);
 
-    // Gives the path from the chain's first certificate to the CA that vouches for it. The lists
-    // of `other` count, too.
-    Result<Chain, Distrust> judge(const Chain& chain, Dates dates,
-                                  const Trust* other = nullptr) const;
-    // Whether a list takes back a certificate of that path, or one of the `known` CAs that is
-    // above it or has the key of one of its CAs.
+    // Returns the path from the chain's first certificate to a trusted CA. The revocation lists of
+    // `other` also apply.
+    Result<Chain, ChainError> verify(const Chain& chain, DateCheck dates,
+                                     const TrustStore* other = nullptr) const;
+    // Returns whether a list revokes a certificate of the path, or one of the `known` CAs that is
+    // above the path or shares a key with one of its CAs.
     bool revokes(const Chain& path, const std::vector<Certificate>& known) const;
 
     const std::vector<Certificate>& authorities() const { return authorities_; }
@@ -56,15 +59,16 @@ public:
     const TrustRules& rules() const { return rules_; }
 
 private:
-    Result<Chain, Distrust> path_of(const Chain& chain, Dates dates) const;
-    bool is_revoked(const Chain& path, const Trust* other) const;
-    Result<Chain, Distrust> path_in(X509_STORE* store, const Chain& chain, Dates dates) const;
+    Result<Chain, ChainError> find_path(const Chain& chain, DateCheck dates) const;
+    bool is_revoked(const Chain& path, const TrustStore* other) const;
+    Result<Chain, ChainError> find_path_in(X509_STORE* store, const Chain& chain,
+                                           DateCheck dates) const;
 
     std::vector<Certificate> authorities_;
     std::vector<RevocationList> lists_;
     TrustRules rules_;
-    // None has two CAs of one name: OpenSSL may try only the first, and an old and a new CA often
-    // share their name.
+    // No store contains two CAs with the same name. OpenSSL may try only the first, and an old and
+    // a new CA often share their name.
     std::vector<std::shared_ptr<X509_STORE>> stores_{};
 };
 
