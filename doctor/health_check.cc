@@ -17,42 +17,42 @@ using Level = Finding::Level;
 
 constexpr std::uint64_t key_bytes_limit = 4ULL << 30;
 
-std::string name_of(const auto& member) { return called(member.name, member.id); }
+std::string name_of(const auto& member) { return display_name(member.name, member.id); }
 
-// Commands take digits for an id, and a dash for an option, even where they begin a name.
-std::string removal_of(const auto& member) {
-    const bool misleads = member.name.find_first_not_of("0123456789") == std::string::npos ||
-                          member.name.starts_with('-');
-    return "gavel member rm " + (misleads ? std::to_string(member.id) : member.name);
+// The CLI reads a name of only digits as an ID, and a name that begins with a dash as an option.
+std::string removal_command(const auto& member) {
+    const bool is_ambiguous = member.name.find_first_not_of("0123456789") == std::string::npos ||
+                              member.name.starts_with('-');
+    return "gavel member rm " + (is_ambiguous ? std::to_string(member.id) : member.name);
 }
 
-// There are seven voters at most.
-std::size_t largest_group(std::span<const std::uint64_t> voters, const Picture& picture) {
-    if (picture.apart.empty() || voters.empty()) return voters.size();
-    std::vector<std::uint64_t> near_first;
+// The search is exponential, but there are at most seven voters.
+std::size_t largest_group(std::span<const std::uint64_t> voters, const ClusterView& view) {
+    if (view.partitioned.empty() || voters.empty()) return voters.size();
+    std::vector<std::uint64_t> reachable_from_first;
     for (const std::uint64_t other : voters.subspan(1)) {
-        if (!picture.apart.contains(std::minmax(voters.front(), other)))
-            near_first.push_back(other);
+        if (!view.partitioned.contains(std::minmax(voters.front(), other)))
+            reachable_from_first.push_back(other);
     }
-    return std::max(1 + largest_group(near_first, picture),
-                    largest_group(voters.subspan(1), picture));
+    return std::max(1 + largest_group(reachable_from_first, view),
+                    largest_group(voters.subspan(1), view));
 }
 
-// Its own word is the latest.
-bool cannot_write(std::uint64_t member, const Picture& picture) {
-    if (const MemberStatus* own = picture.find(member)) return reports_unwritable_disk(own->alarms);
-    return std::ranges::any_of(picture.told, [member](const MemberStatus* other) {
+// The member's own report is the most recent one.
+bool cannot_write(std::uint64_t member, const ClusterView& view) {
+    if (const MemberStatus* own = view.find(member)) return reports_unwritable_disk(own->alarms);
+    return std::ranges::any_of(view.statuses, [member](const MemberStatus* other) {
         return has_alarm_about(other->alarms, AlarmCode::member_disk_unwritable, member);
     });
 }
 
-// By the limit of `gavel member can-stop`, and of changes of members.
-bool is_behind(const KnownMember& member, const MemberStatus* told) {
+// This uses the same limit as `gavel member can-stop` and membership changes.
+bool is_behind(const KnownMember& member, const MemberStatus* status) {
     return member.lag.value_or(0) > KnownMember::lag_limit ||
-           (told != nullptr && reports_catching_up(told->alarms));
+           (status != nullptr && reports_catching_up(status->alarms));
 }
 
-std::string in_turn(const std::string& first, const std::string& then) {
+std::string join_sentences(const std::string& first, const std::string& then) {
     return first + (first.empty() || then.empty() ? "" : " ") + then;
 }
 
@@ -62,16 +62,18 @@ std::string with_commas(const std::vector<std::string>& names) {
     return text;
 }
 
-// Empty: all that run can vote. Other advice would send somebody to a network that is in order.
-std::string advice_on_those_that_run(const Margin& margin) {
+// Returns an empty string if all running voters can vote. Otherwise this advice comes first, so
+// that the operator does not debug a healthy network.
+std::string advice_on_running_voters(const Margin& margin) {
     const std::string unwritable = with_commas(margin.unwritable);
     const std::string behind = with_commas(margin.behind);
-    return in_turn(unwritable.empty()
-                       ? ""
-                       : "First fix the disk of " + unwritable + "; see the alarms for details.",
-                   behind.empty() ? ""
-                                  : "Wait for " + behind +
-                                        " to catch up, and do not stop any member until then.");
+    return join_sentences(
+        unwritable.empty()
+            ? ""
+            : "First fix the disk of " + unwritable + "; see the alarms for details.",
+        behind.empty()
+            ? ""
+            : "Wait for " + behind + " to catch up, and do not stop any member until then.");
 }
 
 std::string advice_on_no_margin(const Margin& margin) {
@@ -79,8 +81,8 @@ std::string advice_on_no_margin(const Margin& margin) {
         return "Add another member with gaveld --join (see membership.md).";
     const bool is_one_away =
         margin.alive + margin.unwritable.size() + margin.behind.size() < margin.voters;
-    return in_turn(
-        advice_on_those_that_run(margin),
+    return join_sentences(
+        advice_on_running_voters(margin),
         is_one_away
             ? "Start the members that are down, and check the network. Replace a permanently lost "
               "member with gavel member rm and gaveld --join (see membership.md)."
@@ -114,68 +116,69 @@ const char* to_string(Level level) {
     return "";
 }
 
-std::string called(const std::string& name, std::uint64_t id) {
+std::string display_name(const std::string& name, std::uint64_t id) {
     return name.empty() ? "member " + std::to_string(id) : name;
 }
 
-const MemberStatus* Picture::find(std::uint64_t member) const {
-    const auto found = std::ranges::find(told, member, &MemberStatus::id);
-    return found == told.end() ? nullptr : *found;
+const MemberStatus* ClusterView::find(std::uint64_t member) const {
+    const auto found = std::ranges::find(statuses, member, &MemberStatus::id);
+    return found == statuses.end() ? nullptr : *found;
 }
 
-Margin margin_of(const Picture& picture) {
+Margin margin_of(const ClusterView& view) {
     Margin margin;
     std::vector<std::uint64_t> running;
-    for (const auto& member : picture.members) {
+    for (const auto& member : view.members) {
         if (!member.voter) continue;
         ++margin.voters;
-        const MemberStatus* told = picture.find(member.id);
-        if (told != nullptr && told->is_founding) continue;  // It answers, and has no vote.
-        const bool is_led = picture.best != nullptr && picture.best->leader != 0;
-        // To answer is not enough: it may be cut off from the others.
+        const MemberStatus* status = view.find(member.id);
+        if (status != nullptr && status->is_bootstrapping)
+            continue;  // It responds, but cannot vote.
+        const bool has_leader = view.reference != nullptr && view.reference->leader != 0;
+        // A response is not enough, because the member may be partitioned from the others.
         const bool takes_part =
-            told != nullptr && (told == picture.best || (is_led && told->leader != 0));
-        const bool runs = told != nullptr || member.is_heard();
-        if (runs && cannot_write(member.id, picture)) {
+            status != nullptr && (status == view.reference || (has_leader && status->leader != 0));
+        const bool runs = status != nullptr || member.is_heard();
+        if (runs && cannot_write(member.id, view)) {
             margin.unwritable.push_back(name_of(member));
-        } else if (runs && is_behind(member, told)) {
+        } else if (runs && is_behind(member, status)) {
             margin.behind.push_back(name_of(member));
         } else if (takes_part || member.is_heard()) {
             running.push_back(member.id);
-        } else if (!is_led && picture.out_of_reach.contains(member.id)) {
+        } else if (!has_leader && view.unqueryable.contains(member.id)) {
             ++margin.unsure;
         }
     }
     margin.quorum = margin.voters / 2 + 1;
     margin.running = running.size() + margin.unwritable.size() + margin.behind.size();
-    margin.alive = largest_group(running, picture);
-    // The one who told may be cut off itself, so it cannot deny the quorum.
-    if (picture.alive_told)
-        margin.alive = std::min(margin.alive, std::max(*picture.alive_told, margin.quorum));
-    // While a leader lasts, its voters need to hear only that one.
-    if (picture.best != nullptr && picture.best->leader != 0 && running.size() >= margin.quorum)
+    margin.alive = largest_group(running, view);
+    // The reporting member may be partitioned itself, so its count cannot disprove a quorum.
+    if (view.reported_alive)
+        margin.alive = std::min(margin.alive, std::max(*view.reported_alive, margin.quorum));
+    // While there is a leader, the voters need to reach only the leader.
+    if (view.reference != nullptr && view.reference->leader != 0 && running.size() >= margin.quorum)
         margin.alive = std::max(margin.alive, margin.quorum);
     return margin;
 }
 
-Examination::Examination(Picture picture) : picture_(std::move(picture)) {
-    invariant(picture_.best != nullptr, "somebody answered");
+HealthCheck::HealthCheck(ClusterView view) : view_(std::move(view)) {
+    invariant(view_.reference != nullptr, "somebody answered");
 }
 
-bool Examination::founding() {
-    if (!std::ranges::all_of(picture_.told, &MemberStatus::is_founding)) return false;
+bool HealthCheck::check_bootstrap() {
+    if (!std::ranges::all_of(view_.statuses, &MemberStatus::is_bootstrapping)) return false;
     std::string absent;
     std::string unmet;
-    for (const auto& member : picture_.members) {
+    for (const auto& member : view_.members) {
         if (member.is_connected) continue;
-        std::string& list = picture_.find(member.id) != nullptr ? unmet : absent;
+        std::string& list = view_.find(member.id) != nullptr ? unmet : absent;
         list += (list.empty() ? "" : ", ") + name_of(member);
     }
     std::string waiting;
-    for (const MemberStatus* told : picture_.told)
-        waiting += (waiting.empty() ? "" : ", ") + name_of(*told);
+    for (const MemberStatus* status : view_.statuses)
+        waiting += (waiting.empty() ? "" : ", ") + name_of(*status);
     add(Level::problem, "not-founded", waiting,
-        (picture_.told.size() == 1
+        (view_.statuses.size() == 1
              ? "has an empty data directory and is waiting to bootstrap the cluster"
              : "have empty data directories and are waiting to bootstrap the cluster") +
             (absent.empty() && unmet.empty() ? "" : " with " + (absent.empty() ? unmet : absent)),
@@ -184,92 +187,96 @@ bool Examination::founding() {
             " the logs for rejected connections, and verify that all members can reach each "
             "other's peer addresses. If the cluster has run before, the data directory has been "
             "lost: see membership.md.");
-    alarms();  // A full disk may be why it waits.
+    check_alarms();  // The member may be waiting because its disk is full.
     return true;
 }
 
-void Examination::majority() {
-    leader();
-    margin();
-    links();
+void HealthCheck::check_quorum() {
+    check_leader();
+    check_margin();
+    check_links();
 }
 
-void Examination::members() {
-    lag();
-    for (const MemberStatus* told : picture_.told) one_member(*told);
-    alarms();
-    anonymous();
-    versions();
-    levels();
+void HealthCheck::check_members() {
+    check_lag();
+    for (const MemberStatus* status : view_.statuses) check_member(*status);
+    check_alarms();
+    check_anonymous();
+    check_versions();
+    check_levels();
 }
 
-void Examination::add(Finding finding) { found_.push_back(std::move(finding)); }
+void HealthCheck::add(Finding finding) { findings_.push_back(std::move(finding)); }
 
-void Examination::add(Level level, const std::string& code, const std::string& who,
+void HealthCheck::add(Level level, const std::string& code, const std::string& who,
                       const std::string& what, const std::string& advice) {
     add({level, code, who, what, advice});
 }
 
-std::vector<Finding> Examination::take() {
-    std::ranges::stable_sort(found_, {}, &Finding::level);
-    return std::move(found_);
+std::vector<Finding> HealthCheck::take() {
+    std::ranges::stable_sort(findings_, {}, &Finding::level);
+    return std::move(findings_);
 }
 
-void Examination::contact() {
-    for (const auto& member : picture_.members) {
-        if (picture_.find(member.id) != nullptr || member.last_contact) continue;
+void HealthCheck::check_contact() {
+    for (const auto& member : view_.members) {
+        if (view_.find(member.id) != nullptr || member.last_contact) continue;
         add(Level::problem, "never-heard-from", name_of(member),
-            name_of(*picture_.best) + " has had no contact with this member since starting",
+            name_of(*view_.reference) + " has had no contact with this member since starting",
             "Start the member. If it is new, start it with gaveld --join (see membership.md)." +
-                (picture_.best->leader == 0 ? ""
-                                            : " If it is running, check the network to it. If it "
-                                              "is no longer needed, remove it: " +
-                                                  removal_of(member) + "."));
+                (view_.reference->leader == 0 ? ""
+                                              : " If it is running, check the network to it. If it "
+                                                "is no longer needed, remove it: " +
+                                                    removal_command(member) + "."));
     }
 }
 
-// One who is cut off sees what one sees who is left alone.
-std::string Examination::advice_on_lost_majority() const {
-    const Margin margin = margin_of(picture_);
-    const std::string of_running = advice_on_those_that_run(margin);
-    if (!of_running.empty() && margin.running == margin.voters)
-        return in_turn(of_running, picture_.apart.empty() ? "" : "Then check the network.");
-    // A majority that runs needs no recovery.
-    if (!of_running.empty() && margin.running >= margin.quorum)
-        return in_turn(of_running, "Start the members that are down, and check the network.");
-    const std::string of_others =
-        picture_.has_tried_all
+// A partitioned member cannot distinguish its situation from the failure of all others.
+std::string HealthCheck::advice_on_lost_majority() const {
+    const Margin margin = margin_of(view_);
+    const std::string running_advice = advice_on_running_voters(margin);
+    if (!running_advice.empty() && margin.running == margin.voters)
+        return join_sentences(running_advice,
+                              view_.partitioned.empty() ? "" : "Then check the network.");
+    // No recovery is needed while a majority is running.
+    if (!running_advice.empty() && margin.running >= margin.quorum)
+        return join_sentences(running_advice,
+                              "Start the members that are down, and check the network.");
+    const std::string others_advice =
+        view_.has_tried_all
             ? ""
             : "Check the other members first: they may have a quorum without this one.";
-    return in_turn(in_turn(of_running, of_others),
-                   "Start the members that are down, and check the network. If a majority of the "
-                   "voters is permanently lost, use gaveld recover (see recovery.md).");
+    return join_sentences(
+        join_sentences(running_advice, others_advice),
+        "Start the members that are down, and check the network. If a majority of the "
+        "voters is permanently lost, use gaveld recover (see recovery.md).");
 }
 
-// The network comes first: a member that is cut off may have the damaged entry.
-std::string Examination::advice_on_no_leader() const {
+// The network comes first, because a partitioned member may have an intact copy of the corrupt
+// entry.
+std::string HealthCheck::advice_on_no_leader() const {
     std::string advice =
         "A leader election takes about a second. If it does not finish, a majority of the voters "
         "is down, unreachable or unable to write to disk. " +
         advice_on_lost_majority();
-    for (const MemberStatus* told : picture_.told) {
-        if (has_alarm(told->alarms, AlarmCode::log_entry_corrupt))
-            return in_turn(advice, advice_on_alarm(AlarmCode::log_entry_corrupt));
+    for (const MemberStatus* status : view_.statuses) {
+        if (has_alarm(status->alarms, AlarmCode::log_entry_corrupt))
+            return join_sentences(advice, advice_on_alarm(AlarmCode::log_entry_corrupt));
     }
     return advice;
 }
 
-void Examination::leader() {
+void HealthCheck::check_leader() {
     std::set<std::uint64_t> leaders;
     std::string without;
-    for (const MemberStatus* told : picture_.told) {
-        if (told->is_founding) continue;  // It is said that its directory is lost.
-        leaders.insert(told->leader);
-        if (told->leader == 0) {
-            without += (without.empty() ? "" : ", ") + name_of(*told);
+    for (const MemberStatus* status : view_.statuses) {
+        if (status->is_bootstrapping) continue;  // Another finding reports its lost data directory.
+        leaders.insert(status->leader);
+        if (status->leader == 0) {
+            without += (without.empty() ? "" : ", ") + name_of(*status);
         }
     }
-    if (leaders == std::set<std::uint64_t>{0} && !picture_.is_partial) {
+    if (leaders == std::set<std::uint64_t>{0} && !view_.is_partial) {
         add(Level::problem, "no-leader", "",
             "no leader: writes and linearizable reads are unavailable", advice_on_no_leader());
     } else if (leaders.contains(0)) {
@@ -282,12 +289,12 @@ void Examination::leader() {
     }
 }
 
-void Examination::links() {
+void HealthCheck::check_links() {
     const auto named = [this](std::uint64_t id) {
-        const auto member = std::ranges::find(picture_.members, id, &KnownMember::id);
-        return called(member != picture_.members.end() ? member->name : "", id);
+        const auto member = std::ranges::find(view_.members, id, &KnownMember::id);
+        return display_name(member != view_.members.end() ? member->name : "", id);
     };
-    for (const auto& [one, other] : picture_.apart) {
+    for (const auto& [one, other] : view_.partitioned) {
         add(Level::problem, "members-apart", named(one) + ", " + named(other),
             "both members are running but cannot reach each other",
             "Check the network between their peer addresses, and look for rejected connections in "
@@ -295,14 +302,14 @@ void Examination::links() {
     }
 }
 
-void Examination::margin() {
-    const Margin margin = margin_of(picture_);
-    const char* are_there =
+void HealthCheck::check_margin() {
+    const Margin margin = margin_of(view_);
+    const char* verb =
         margin.alive == 1 ? " is reachable, quorum is " : " are reachable, quorum is ";
     const std::string state =
         std::to_string(margin.alive) + " of " + count(margin.voters, "voter") +
-        (picture_.apart.empty() && margin.unwritable.empty() && margin.behind.empty()
-             ? are_there
+        (view_.partitioned.empty() && margin.unwritable.empty() && margin.behind.empty()
+             ? verb
              : " can vote, quorum is ") +
         std::to_string(margin.quorum);
     if (margin.lacks_quorum()) {
@@ -318,7 +325,7 @@ void Examination::margin() {
             "backups with gavel backup FILE.");
     } else if (margin.tolerated() == 0) {
         add(Level::problem, "no-fault-tolerated", "",
-            state + (picture_.best->leader == 0
+            state + (view_.reference->leader == 0
                          ? ": no further failure can be tolerated"
                          : ": one more failure makes the cluster unavailable"),
             advice_on_no_margin(margin));
@@ -331,37 +338,40 @@ void Examination::margin() {
     }
 }
 
-void Examination::lag() {
-    for (const auto& member : picture_.members) {
-        if (member.id == picture_.best->id || !member.lag || *member.lag <= KnownMember::lag_limit)
+void HealthCheck::check_lag() {
+    for (const auto& member : view_.members) {
+        if (member.id == view_.reference->id || !member.lag ||
+            *member.lag <= KnownMember::lag_limit)
             continue;
-        if (picture_.find(member.id) == nullptr) continue;  // It is said that it is away.
+        // Another finding reports that it is unreachable.
+        if (view_.find(member.id) == nullptr) continue;
         add(Level::warning, "lagging", name_of(member),
-            std::to_string(*member.lag) + " slots behind " + name_of(*picture_.best),
+            std::to_string(*member.lag) + " slots behind " + name_of(*view_.reference),
             "The member catches up automatically. If the lag grows, check its disk and network.");
     }
 }
 
-// A removal needs a quorum.
-std::string Examination::advice_on_lost_directory(const MemberStatus& status) const {
-    const Margin margin = margin_of(picture_);
+// The advice depends on the quorum, because removing a member needs one.
+std::string HealthCheck::advice_on_lost_directory(const MemberStatus& status) const {
+    const Margin margin = margin_of(view_);
     const auto lost = static_cast<std::size_t>(
-        std::ranges::count_if(picture_.members, [this](const KnownMember& member) {
-            const MemberStatus* told = picture_.find(member.id);
-            return member.voter && told != nullptr && told->is_founding;
+        std::ranges::count_if(view_.members, [this](const KnownMember& member) {
+            const MemberStatus* other = view_.find(member.id);
+            return member.voter && other != nullptr && other->is_bootstrapping;
         }));
     if (margin.voters < lost + margin.quorum) {
         return "Put the original data directory back. If it is lost, too few voters remain for a "
                "quorum: stop all members and use gaveld recover (see recovery.md).";
     }
     return std::string(margin.lacks_quorum() ? "First start the members that are down. " : "") +
-           "If the original data directory is lost, stop the member, run " + removal_of(status) +
+           "If the original data directory is lost, stop the member, run " +
+           removal_command(status) +
            ", empty its data directory again, and start it with gaveld --join (see membership.md).";
 }
 
-void Examination::one_member(const MemberStatus& status) {
+void HealthCheck::check_member(const MemberStatus& status) {
     const std::string who = name_of(status);
-    if (status.is_founding) {
+    if (status.is_bootstrapping) {
         add(Level::problem, "directory-lost", who,
             "its data directory is empty, but the cluster has already been bootstrapped",
             advice_on_lost_directory(status));
@@ -385,7 +395,7 @@ void Examination::one_member(const MemberStatus& status) {
                 ", and installing a snapshot needs space for a second copy",
             "Restart the member with a larger --state-map-size, or delete keys.");
     }
-    if (&status == picture_.best && status.key_bytes > key_bytes_limit / 10 * 9) {
+    if (&status == view_.reference && status.key_bytes > key_bytes_limit / 10 * 9) {
         add(Level::problem, "keys-filling", "",
             "keys and values use " + size_text(status.key_bytes) + " of " +
                 size_text(key_bytes_limit),
@@ -393,14 +403,15 @@ void Examination::one_member(const MemberStatus& status) {
     }
 }
 
-// What is of the state, as a quota is, every member tells alike.
-void Examination::alarms() {
+// All members report the same alarm about the replicated state, such as a quota, so equal alarms
+// are merged.
+void HealthCheck::check_alarms() {
     std::map<std::pair<std::string, AlarmCode>, std::string> who;
-    for (const MemberStatus* told : picture_.told) {
-        for (const auto& alarm : told->alarms) {
+    for (const MemberStatus* status : view_.statuses) {
+        for (const auto& alarm : status->alarms) {
             if (has_own_finding(alarm.code)) continue;
             auto& members = who[{alarm_message(alarm), alarm.code}];
-            members += (members.empty() ? "" : ", ") + name_of(*told);
+            members += (members.empty() ? "" : ", ") + name_of(*status);
         }
     }
     for (const auto& [alarm, members] : who) {
@@ -409,28 +420,28 @@ void Examination::alarms() {
     }
 }
 
-void Examination::anonymous() {
-    if (!picture_.best->access.is_on || picture_.best->access.is_narrowed) return;
+void HealthCheck::check_anonymous() {
+    if (!view_.reference->access.is_on || view_.reference->access.is_narrowed) return;
     std::set<std::string> addresses;
-    for (const MemberStatus* told : picture_.told) {
-        const auto& own = told->access.anonymous_addresses;
+    for (const MemberStatus* status : view_.statuses) {
+        const auto& own = status->access.anonymous_addresses;
         addresses.insert(own.begin(), own.end());
     }
-    std::string callers;
-    for (const auto& address : addresses) callers += (callers.empty() ? "" : ", ") + address;
-    const std::string who_came = picture_.knows_callers
-                                     ? (callers.empty() ? "no client" : shorten(callers, 200)) +
-                                           " made anonymous requests in the last 10 minutes"
-                                     : "gavel access status lists the anonymous clients";
-    add(Level::warning, "anonymous-open", "", "anonymous access is unrestricted; " + who_came,
+    std::string clients;
+    for (const auto& address : addresses) clients += (clients.empty() ? "" : ", ") + address;
+    const std::string usage = view_.knows_anonymous_clients
+                                  ? (clients.empty() ? "no client" : shorten(clients, 200)) +
+                                        " made anonymous requests in the last 10 minutes"
+                                  : "gavel access status lists the anonymous clients";
+    add(Level::warning, "anonymous-open", "", "anonymous access is unrestricted; " + usage,
         "Give each client an access token or a certificate, then run: gavel identity set anonymous "
         "--no-policies");
 }
 
-void Examination::versions() {
+void HealthCheck::check_versions() {
     std::set<std::string> versions;
-    for (const MemberStatus* told : picture_.told) {
-        versions.insert(told->version);
+    for (const MemberStatus* status : view_.statuses) {
+        versions.insert(status->version);
     }
     if (versions.size() < 2) return;
     std::string all;
@@ -439,34 +450,34 @@ void Examination::versions() {
         "Upgrade the remaining members one at a time (see upgrade.md).");
 }
 
-// What comes next in an upgrade.
-void Examination::levels() {
+// Reports the next step of an upgrade.
+void HealthCheck::check_levels() {
     MemberStatus highest;
     std::string away;
-    std::string unasked;
+    std::string unqueried;
     bool has_begun = false;
     bool differ = false;
-    for (const auto& member : picture_.members) {
-        const MemberStatus* asked = picture_.find(member.id);
-        if (asked == nullptr) {
-            std::string& list = member.is_heard() ? unasked : away;
+    for (const auto& member : view_.members) {
+        const MemberStatus* status = view_.find(member.id);
+        if (status == nullptr) {
+            std::string& list = member.is_heard() ? unqueried : away;
             list += (list.empty() ? "" : ", ") + name_of(member);
             continue;
         }
-        has_begun = has_begun || has_alarm(asked->alarms, AlarmCode::upgrade_incomplete);
-        differ = differ || has_alarm(asked->alarms, AlarmCode::state_diverged);
-        highest.level = std::max(highest.level, asked->level);
-        highest.marked_level = std::max(highest.marked_level, asked->marked_level);
-        highest.newest_level = std::max(highest.newest_level, asked->newest_level);
+        has_begun = has_begun || has_alarm(status->alarms, AlarmCode::upgrade_incomplete);
+        differ = differ || has_alarm(status->alarms, AlarmCode::state_diverged);
+        highest.level = std::max(highest.level, status->level);
+        highest.marked_level = std::max(highest.marked_level, status->marked_level);
+        highest.newest_level = std::max(highest.newest_level, status->newest_level);
     }
     if (highest.level >= highest.newest_level) return;
     std::string older;
     std::string uncompared;
-    for (const auto& member : picture_.members) {
-        const MemberStatus* asked = picture_.find(member.id);
-        if (asked == nullptr) continue;
-        const bool is_older = asked->newest_level < highest.newest_level;
-        if (!is_older && asked->compared != 0) continue;
+    for (const auto& member : view_.members) {
+        const MemberStatus* status = view_.find(member.id);
+        if (status == nullptr) continue;
+        const bool is_older = status->newest_level < highest.newest_level;
+        if (!is_older && status->compared != 0) continue;
         std::string& list = is_older ? older : uncompared;
         list += (list.empty() ? "" : ", ") + name_of(member);
     }
@@ -483,8 +494,8 @@ void Examination::levels() {
         add(Level::note, "upgrade-next", away,
             "the upgrade to " + named + " is waiting for the members listed",
             "Start or remove each of them first.");
-    } else if (!unasked.empty()) {
-        add(Level::note, "upgrade-next", unasked,
+    } else if (!unqueried.empty()) {
+        add(Level::note, "upgrade-next", unqueried,
             "running, but could not be queried for its upgrade status",
             "Run gavel doctor from a host that can reach every member.");
     } else if (!uncompared.empty()) {
@@ -502,13 +513,13 @@ void Examination::levels() {
     }
 }
 
-void Examination::pending_changes() {
-    if (picture_.has_pending) {
+void HealthCheck::check_pending_changes() {
+    if (view_.has_pending) {
         add(Level::note, "members-change", "",
             "a membership change is committed but not yet in effect",
             "It takes effect automatically. Check with gavel member ls.");
     }
-    for (const auto& member : picture_.members) {
+    for (const auto& member : view_.members) {
         if (!member.wants_vote || member.voter) continue;
         add(Level::note, "waits-for-vote", name_of(member),
             "this learner will be promoted to voter once it has caught up",
@@ -519,7 +530,7 @@ void Examination::pending_changes() {
 std::string advice_on_unreachable(const KnownMember& member) {
     return "Start the member, or check the network to it. If its disk is lost and the cluster has "
            "a quorum, run " +
-           removal_of(member) +
+           removal_command(member) +
            ", then start it with gaveld --join and an empty data directory (see membership.md).";
 }
 

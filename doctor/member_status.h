@@ -10,7 +10,7 @@
 
 namespace gavel::doctor {
 
-// What a member says of the TLS of one of its ports.
+// The TLS status that a member reports for one of its ports.
 struct PortStatus {
     struct Authority {
         std::string subject{};
@@ -22,7 +22,7 @@ struct PortStatus {
     std::vector<std::string> plain{};
     std::vector<Authority> authorities{};
     bool needs_certificate = false;
-    std::chrono::milliseconds watched{};  // How far back it knows of clients.
+    std::chrono::milliseconds watched{};  // The lists of clients cover this period.
 };
 
 struct AccessStatus {
@@ -32,12 +32,12 @@ struct AccessStatus {
     std::vector<std::string> anonymous_addresses{};
 };
 
-// What a member says of itself (GET /v1/status). A number that it does not tell is 0.
+// The status that a member reports (GET /v1/status). A number that it omits is 0.
 struct MemberStatus {
     std::uint64_t id = 0;
     std::string name{};
     std::string role{};
-    std::uint64_t leader = 0;  // 0: it knows of none.
+    std::uint64_t leader = 0;  // This is 0 if the member knows no leader.
     std::uint64_t ballot = 0;
     std::uint64_t applied = 0;
     std::uint64_t chosen = 0;
@@ -46,7 +46,7 @@ struct MemberStatus {
     std::string cluster{};
     std::string version{};
     bool ready = true;
-    bool is_founding = false;  // It waits for the other initial members.
+    bool is_bootstrapping = false;  // The member waits for the other initial members.
     std::uint64_t sessions = 0;
     std::uint64_t keys = 0;
     std::uint64_t key_bytes = 0;
@@ -61,7 +61,7 @@ struct MemberStatus {
     std::uint64_t proposals = 0;
     std::uint64_t reads = 0;
     std::vector<Alarm> alarms{};
-    // A program that tells no level knows only the first.
+    // A version that reports no format level supports only level 1.
     std::uint64_t level = 1;
     std::uint64_t newest_level = 1;
     std::uint64_t marked_level = 1;
@@ -70,28 +70,30 @@ struct MemberStatus {
     PortStatus clients{};
     PortStatus peers{};
     AccessStatus access{};
-    std::string url{};  // At which it answers.
+    std::string url{};  // The member responds at this URL.
 };
 
-// What a member says of another one, or of itself (GET /v1/members).
+// One entry of a member's list of members (GET /v1/members).
 struct KnownMember {
-    // The same limit by which the members judge a change of the set.
+    // Members use the same limit to validate a membership change.
     static constexpr std::uint64_t lag_limit = 4'096;
 
     std::uint64_t id = 0;
     std::string name{};
     bool voter = false;
     bool wants_vote = false;
-    std::string client_address{};  // Empty: it does not know.
+    std::string client_address{};  // This is empty if the address is unknown.
     std::optional<std::uint64_t> lag{};
-    std::optional<std::chrono::milliseconds> last_contact{};  // None: it never heard from it.
+    // This is unset if there has been no contact.
+    std::optional<std::chrono::milliseconds> last_contact{};
     std::uint64_t newest_level = 0;
-    std::optional<std::uint64_t> compared{};  // None: the member that was asked does not tell.
+    // This is unset if the queried member does not report it.
+    std::optional<std::uint64_t> compared{};
     bool is_connected = true;
-    bool is_ready = true;  // As it has lately told; an older program does not.
+    bool is_ready = true;  // This is the member's latest report. Older versions do not send one.
     std::vector<std::uint64_t> unheard_by{};
 
-    // Each member is heard from once a second at least.
+    // Each member sends a message at least once a second.
     bool is_heard() const {
         return last_contact && *last_contact <= std::chrono::milliseconds(2'400);
     }
