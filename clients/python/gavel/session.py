@@ -8,15 +8,12 @@ import threading
 import time
 from collections.abc import Iterator
 from types import TracebackType
-from typing import TYPE_CHECKING, Any, Self
+from typing import Any, Protocol, Self
 from urllib.parse import quote
 
 from .context import Clock, Context
 from .errors import Cancelled, GavelError
 from .members import ATTEMPT, Answer, Members, Request, Stop, with_json
-
-if TYPE_CHECKING:
-    from .lock import Lock
 
 log = logging.getLogger('gavel')
 Stamp = tuple[float, float]
@@ -47,6 +44,18 @@ def _attempt_limit(ttl: float) -> float:
     return min(ttl / 6, 5)
 
 
+class HeldLock(Protocol):
+    """The part of a Lock that its session uses."""
+    names: list[str]
+    token: int
+
+    def lose(self, why: str, left: float) -> None:
+        """Reports that the lock is lost."""
+
+    def tend(self) -> float:
+        """Checks the lock's deadlines, and returns the seconds until the next one."""
+
+
 class Session:
     """A session. One thread sends keep-alives until close(), and another reports lost locks."""
 
@@ -61,7 +70,7 @@ class Session:
         self._confirmed = confirmed
         self.is_over = False  # The cluster has said so.
         self._is_closed = False
-        self._claims: dict[str, Lock | Stop] = {}  # A Stop: its acquire is under way.
+        self._claims: dict[str, HeldLock | Stop] = {}  # A Stop: its acquire is under way.
         self._released: dict[str, int] = {}  # An acquire may still be answered with these tokens.
         self._keeping = Stop()
         self._round_trip = round_trip  # Of its opening, and then of the last keep-alive.
@@ -129,7 +138,7 @@ class Session:
             self.forget(names)
             raise
 
-    def adopt(self, lock: 'Lock') -> None:
+    def adopt(self, lock: HeldLock) -> None:
         with self.changed:
             self._claims.update(dict.fromkeys(lock.names, lock))
             self.changed.notify_all()
@@ -182,7 +191,7 @@ class Session:
     def attempt_limit(self) -> float:
         return _attempt_limit(self.ttl)
 
-    def _locks(self) -> list['Lock']:
+    def _locks(self) -> list[HeldLock]:
         return [claim for claim in self._claims.values() if not isinstance(claim, Stop)]
 
     def _end(self, why: str) -> None:
