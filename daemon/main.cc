@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "base/standard_descriptors.h"
-#include "daemon/logging/complaint.h"
 #include "daemon/config/config_template.h"
-#include "daemon/logging/log.h"
 #include "daemon/config/manual.h"
-#include "daemon/config/options.h"
+#include "daemon/config/parse_options.h"
+#include "daemon/logging/complaint.h"
+#include "daemon/logging/log.h"
 #include "daemon/recover/recover.h"
 #include "daemon/service.h"
 #include "daemon/startup/unused_directory.h"

@@ -18,22 +18,22 @@
 #include "api/durations.h"
 #include "api/server/server.h"
 #include "daemon/access/audit.h"
-#include "daemon/startup/bootstrap.h"
-#include "daemon/logging/complaint.h"
-#include "daemon/startup/data_directory.h"
-#include "daemon/process/pid_one.h"
-#include "daemon/startup/join.h"
-#include "daemon/startup/listening.h"
-#include "daemon/logging/log.h"
-#include "daemon/process/manager_patience.h"
-#include "daemon/node/node.h"
-#include "daemon/process/notify.h"
-#include "daemon/logging/request_log.h"
 #include "daemon/config/settings.h"
+#include "daemon/logging/complaint.h"
+#include "daemon/logging/log.h"
+#include "daemon/logging/request_log.h"
+#include "daemon/node/node.h"
+#include "daemon/process/manager_patience.h"
+#include "daemon/process/notify.h"
+#include "daemon/process/pid_one.h"
 #include "daemon/process/stop_signals.h"
 #include "daemon/process/systemd_credentials.h"
-#include "daemon/tls/tls_manager.h"
+#include "daemon/startup/bootstrap.h"
+#include "daemon/startup/data_directory.h"
+#include "daemon/startup/join.h"
+#include "daemon/startup/listening.h"
 #include "daemon/startup/unused_directory.h"
+#include "daemon/tls/tls_manager.h"
 #include "daemon/version.h"
 #include "persistence/failure.h"
 #include "tls/token.h"
@@ -171,33 +171,34 @@ Node::Options node_options(const Options& options, const persistence::Identity& 
 Result<std::optional<statemachine::AddToken>, ConfigError> first_operator_of(
     const Options& options) {
     using First = std::optional<statemachine::AddToken>;
-    // People delete it after the founding, which alone demands it (daemon/startup/data_directory.cc).
+    // People delete it after the founding, which alone demands it
+    // (daemon/startup/data_directory.cc).
     std::error_code unknown;
     const std::string& path = options.access.first_token_file;
     if (!std::filesystem::exists(path, unknown)) return First();
     const auto& token = options.access.first_token.read(path);
     if (!token) return token.error();
-    const tls::TokenProof proof = tls::proof_of(*token).value();
+    const tls::TokenDigest proof = tls::digest_token(*token).value();
     return First({.id = proof.id,
                   .digest = std::string(proof.digest_text()),
                   .identity = "admin",
                   .note = "the first token"});
 }
 
-void connect_audit(Options& options, const std::shared_ptr<Audit>& audit) {
+void connect_audit(Options& options, const std::shared_ptr<AuditLog>& audit) {
     api::AccessOptions& access = options.http.access;
     access.peers_need_tls = options.tls.peers.mode() == api::TlsMode::require;
-    access.audit = std::bind_front(&Audit::write, audit);
-    access.alarms = std::bind_front(&Audit::alarms, audit);
+    access.audit = std::bind_front(&AuditLog::write, audit);
+    access.alarms = std::bind_front(&AuditLog::alarms, audit);
     if (options.access.audit_is_required)
-        access.audit_stops_service = std::bind_front(&Audit::is_broken, audit);
+        access.audit_stops_service = std::bind_front(&AuditLog::is_broken, audit);
 }
 
 using NodeResult = Result<std::unique_ptr<Node>, persistence::StorageError>;
 
 // Recovery: from nothing to a member that listens for its peers.
 NodeResult open_node(const Options& options, const std::vector<Address>& peer_listen,
-                     Wires& wires) {
+                     TlsManager& tls_manager) {
     const ManagerPatience patience;
     const DamageWatch watch;
     auto first_operator = first_operator_of(options);
@@ -207,7 +208,7 @@ NodeResult open_node(const Options& options, const std::vector<Address>& peer_li
     // The file may have come just in time for the founding.
     if (!*first_operator) first_operator = first_operator_of(options);
     if (!first_operator) return persistence::StorageError{first_operator.error().what};
-    std::optional<StopAtOnce> stop(std::in_place);
+    std::optional<ExitOnStopSignal> stop(std::in_place);
     const persistence::Identity identity = log->store.identity();
     auto state = persistence::StateStore::open({.folder = options.data_dir,
                                                 .owner = identity,
@@ -220,9 +221,9 @@ NodeResult open_node(const Options& options, const std::vector<Address>& peer_li
         log->has_joined_with_access || !options.access.join_token_file.empty();
     of_node.first_operator = *first_operator;
     of_node.peer_listen = peer_listen;
-    of_node.peer_tls = {.keyring = wires.for_peers(),
+    of_node.peer_tls = {.keyring = tls_manager.for_peers(),
                         .allows_plain = options.tls.peers.mode() != api::TlsMode::require};
-    of_node.on_wires = std::bind_front(&Wires::on_news_of_members, &wires);
+    of_node.on_wires = std::bind_front(&TlsManager::update_members, &tls_manager);
     of_node.audit_alarms = options.http.access.alarms;
     of_node.other_alarms = [of_tls = options.http.tls.status,
                             of_audit = options.http.access.alarms] {
@@ -236,12 +237,12 @@ NodeResult open_node(const Options& options, const std::vector<Address>& peer_li
 }
 
 // SIGHUP: what may change while it runs is read again.
-void reload(const Options& given, const ReadOptionsAgain& read_again, Wires& wires) {
+void reload(const Options& given, const ReadOptionsAgain& read_again, TlsManager& tls_manager) {
     notify::reloading();
     const auto again = read_again();
     if (again) {
         log::set_level(again->options.log_level);
-        wires.reload(again->options.tls);
+        tls_manager.reload(again->options.tls);
         log::write(log::reloaded, {{"log_level", to_string(again->options.log_level)}});
         for (const std::string& name : changes_that_need_a_restart(given, again->options))
             log::write(log::restart_required, {{"option", name}});
@@ -261,20 +262,20 @@ sigset_t handled_signals() {
 enum class End { asked, removed, missed_the_founding };
 
 End wait_for_the_end(const Options& options, const Node& node, const ReadOptionsAgain& read_again,
-                     Wires& wires, Audit& audit) {
+                     TlsManager& tls_manager, AuditLog& audit) {
     const sigset_t set = handled_signals();
-    constexpr timespec pause{.tv_sec = 0,
-                             .tv_nsec = std::chrono::nanoseconds(Wires::tend_interval).count()};
+    constexpr timespec pause{
+        .tv_sec = 0, .tv_nsec = std::chrono::nanoseconds(TlsManager::poll_interval).count()};
     LateFounder founder(options);
     const auto may_be_late = [&] {
         return !options.join.empty() && options.initial_cluster && node.waits_for_founders();
     };
     for (;;) {
-        const bool has_chores = wires.has_tls() || may_be_late();
+        const bool has_chores = tls_manager.has_tls() || may_be_late();
         siginfo_t sender{};
         const int signal = sigtimedwait(&set, &sender, has_chores ? &pause : nullptr);
         if (signal < 0) {
-            if (wires.has_tls()) wires.tend();
+            if (tls_manager.has_tls()) tls_manager.poll();
             if (may_be_late() && founder.has_missed_the_founding() && may_be_late())
                 return End::missed_the_founding;
             continue;
@@ -285,7 +286,7 @@ End wait_for_the_end(const Options& options, const Node& node, const ReadOptions
         }
         if (signal == SIGHUP) {
             audit.reopen();
-            reload(options, read_again, wires);
+            reload(options, read_again, tls_manager);
             continue;
         }
         log::write(log::stopping, {signal == removed_signal ? log::Field("reason", "removed")
@@ -295,7 +296,7 @@ End wait_for_the_end(const Options& options, const Node& node, const ReadOptions
         sigemptyset(&impatient);
         for (const int ends : {SIGTERM, SIGINT}) {
             sigaddset(&impatient, ends);
-            die_by(ends);
+            exit_on_signal(ends);
         }
         pthread_sigmask(SIG_UNBLOCK, &impatient, nullptr);
         return signal == removed_signal ? End::removed : End::asked;
@@ -312,7 +313,7 @@ void drain(Node& node, milliseconds time) {
 
 // The next start finds an empty directory, and joins.
 int give_up_founding(const Options& options) {
-    const auto discarded = has_met_all_founders(options.data_dir)
+    const auto discarded = has_met_all_initial_members(options.data_dir)
                                ? Result<bool, persistence::StorageError>(false)
                                : discard_if_unused(options.data_dir);
     if (!discarded) return refuse(options, discarded.error());
@@ -331,12 +332,12 @@ int check_service(const Options& options) {
         complain(
             "the TLS files are not checked, because this process has no access to the unit's "
             "credentials");
-    } else if (const auto wires = Wires::open(options.tls); !wires) {
-        return refuse(wires.error().what);
+    } else if (const auto tls_manager = TlsManager::open(options.tls); !tls_manager) {
+        return refuse(tls_manager.error().what);
     }
     const auto first_operator = first_operator_of(options);
     if (!first_operator) return refuse(first_operator.error().what);
-    if (const auto error = Audit::check(options.access.audit_file)) return refuse(error->what);
+    if (const auto error = AuditLog::check(options.access.audit_file)) return refuse(error->what);
     const auto error = check_directory(options);
     return error ? refuse(options, *error) : 0;
 }
@@ -355,10 +356,10 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     log::set_format(options.log_format.value_or(log::format_for_stderr()));
     for (const std::string& notice : options.notices) remark(notice);
     allow_own_names(options);
-    const auto wires = Wires::open(options.tls);
-    if (!wires) return refuse(wires.error().what);
-    options.http.tls = (*wires)->for_clients();
-    const auto audit = Audit::open(options.access.audit_file);
+    const auto tls_manager = TlsManager::open(options.tls);
+    if (!tls_manager) return refuse(tls_manager.error().what);
+    options.http.tls = (*tls_manager)->for_clients();
+    const auto audit = AuditLog::open(options.access.audit_file);
     if (!audit) return refuse(audit.error().what);
     connect_audit(options, *audit);
 
@@ -375,7 +376,7 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
             return refuse(free.error().what);
         }
     }
-    auto node = open_node(options, for_peers, **wires);
+    auto node = open_node(options, for_peers, **tls_manager);
     if (!node) return refuse(options, node.error());
     auto server = std::make_unique<api::Server>(**node, options.http);
     const auto port = server->listen(for_clients);
@@ -404,15 +405,15 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     if (!socket) log::write(log::socket_unavailable, {{"reason", socket.error().what}});
     warn_of_a_small_map("--log-map-size", options.log_map_bytes, log_map_bytes_advised);
     warn_of_a_small_map("--state-map-size", options.state_map_bytes, state_map_bytes_advised);
-    warn_of_listener("--listen", options.listen, for_clients);
-    warn_of_listener("--peer-listen", options.peer_listen, for_peers);
+    warn_if_unreachable("--listen", options.listen, for_clients);
+    warn_if_unreachable("--peer-listen", options.peer_listen, for_peers);
     if (options.consul_listen) {
         log::write(log::serving_consul, {{"listen", to_string(*options.consul_listen)}});
-        warn_of_listener("--consul-listen", *options.consul_listen, listeners.back());
+        warn_if_unreachable("--consul-listen", *options.consul_listen, listeners.back());
     }
     notify::ready();
 
-    const End end = wait_for_the_end(given, **node, read_again, **wires, **audit);
+    const End end = wait_for_the_end(given, **node, read_again, **tls_manager, **audit);
     notify::stopping();
     const ManagerPatience patience;
     if (end == End::asked) drain(**node, options.drain_time);

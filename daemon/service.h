@@ -2,7 +2,7 @@
 
 #include <functional>
 
-#include "daemon/config/options.h"
+#include "daemon/config/parse_options.h"
 
 namespace gavel::daemon {
 

@@ -19,27 +19,28 @@ namespace {
 // Denials may use only half of the queue, so that they cannot crowd out other records.
 constexpr std::size_t audit_queue_bytes = 8 << 20;
 constexpr std::size_t audit_text_bytes_max = 1'024;
-constexpr std::chrono::minutes loss_remembered{10};
-constexpr std::chrono::seconds reader_awaited{1};  // At a stop.
+constexpr std::chrono::minutes loss_alarm_duration{10};
+// A shutdown waits this long for the reader of a pipe.
+constexpr std::chrono::seconds drain_timeout{1};
 
-// A pipe without a reader must not hold the thread for ever.
+// A pipe without a reader must not block the thread.
 int open_audit_file(const std::string& path) {
     return ::open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK, 0600);
 }
 
-ConfigError unfit_audit_file(const std::string& path, int code) {
+ConfigError audit_open_error(const std::string& path, int code) {
     return {path + " (--audit-file) cannot be opened: " + std::generic_category().message(code)};
 }
 
-// Cut after the secrets have gone, or half of one could stay.
+// The text is truncated after redaction, because part of a secret could otherwise remain.
 std::string audit_text(std::string_view text) {
-    std::string shown = tls::without_secrets(std::string(text));
+    std::string shown = tls::redact_secrets(std::string(text));
     if (shown.size() > audit_text_bytes_max)
         shown.replace(audit_text_bytes_max, std::string::npos, "...");
     return shown;
 }
 
-std::vector<log::Field> fields_of_audit(const api::AuditRecord& record) {
+std::vector<log::Field> audit_fields(const api::AuditRecord& record) {
     std::vector<log::Field> fields{{"event", record.event},
                                    {"identity", record.identity},
                                    {"proof", record.proof},
@@ -55,23 +56,23 @@ std::vector<log::Field> fields_of_audit(const api::AuditRecord& record) {
 
 }  // namespace
 
-Result<std::shared_ptr<Audit>, ConfigError> Audit::open(const std::string& path) {
+Result<std::shared_ptr<AuditLog>, ConfigError> AuditLog::open(const std::string& path) {
     const int file = path.empty() ? -1 : open_audit_file(path);
-    if (!path.empty() && file < 0) return unfit_audit_file(path, errno);
-    return std::make_shared<Audit>(path, file);
+    if (!path.empty() && file < 0) return audit_open_error(path, errno);
+    return std::make_shared<AuditLog>(path, file);
 }
 
-std::optional<ConfigError> Audit::check(const std::string& path) {
+std::optional<ConfigError> AuditLog::check(const std::string& path) {
     std::error_code ignored;
-    if (std::filesystem::is_directory(path, ignored)) return unfit_audit_file(path, EISDIR);
+    if (std::filesystem::is_directory(path, ignored)) return audit_open_error(path, EISDIR);
     if (path.empty() || ::access(path.c_str(), W_OK) == 0) return std::nullopt;
-    if (errno != ENOENT) return unfit_audit_file(path, errno);
+    if (errno != ENOENT) return audit_open_error(path, errno);
     const auto folder = std::filesystem::path(path).replace_filename(".");
-    if (::access(folder.c_str(), W_OK) != 0) return unfit_audit_file(path, errno);
+    if (::access(folder.c_str(), W_OK) != 0) return audit_open_error(path, errno);
     return std::nullopt;
 }
 
-Audit::Audit(std::string path, int file) : path_(std::move(path)), file_(file) {
+AuditLog::AuditLog(std::string path, int file) : path_(std::move(path)), file_(file) {
     if (!path_.empty())
         thread_ = std::thread([this] {
             name_thread("gaveld-audit");
@@ -79,12 +80,12 @@ Audit::Audit(std::string path, int file) : path_(std::move(path)), file_(file) {
         });
 }
 
-Audit::~Audit() {
+AuditLog::~AuditLog() {
     stop();
     if (file_ >= 0) ::close(file_);
 }
 
-void Audit::stop() {
+void AuditLog::stop() {
     {
         const std::lock_guard lock(mutex_);
         is_stopping_ = true;
@@ -93,15 +94,17 @@ void Audit::stop() {
     if (thread_.joinable()) thread_.join();
 }
 
-// Anybody can cause refusals. They get half of the room, so a flood hides no operator's act.
-void Audit::write(const api::AuditRecord& record) {
-    const auto fields = fields_of_audit(record);
+// Any client can cause denials. They get half of the queue, so that a flood cannot hide an
+// administrator's actions.
+void AuditLog::write(const api::AuditRecord& record) {
+    const auto fields = audit_fields(record);
     const log::Line line{std::chrono::system_clock::now(), log::Level::info, "audit", fields};
-    const bool yields = record.event == "refusal";
+    const bool is_denial = record.event == "refusal";
     const std::string text = path_.empty() ? std::string() : log::render_json(line) + '\n';
-    const bool is_logged = path_.empty() && log::add_at_any_level(line, yields);
+    const bool is_logged = path_.empty() && log::add_at_any_level(line, is_denial);
     const std::lock_guard lock(mutex_);
-    if (!path_.empty() && in_hand_ + waiting_.size() < audit_queue_bytes / (yields ? 2 : 1)) {
+    if (!path_.empty() &&
+        in_flight_bytes_ + waiting_.size() < audit_queue_bytes / (is_denial ? 2 : 1)) {
         waiting_ += text;
         wake_.notify_one();
     } else if (!is_logged) {
@@ -110,42 +113,41 @@ void Audit::write(const api::AuditRecord& record) {
     }
 }
 
-void Audit::reopen() {
+void AuditLog::reopen() {
     const std::lock_guard lock(mutex_);
     is_rotated_ = true;
     wake_.notify_one();
 }
 
-void Audit::run() {
+void AuditLog::run() {
     std::string lines;
     std::unique_lock lock(mutex_);
     for (bool is_last = false; !is_last;) {
-        const auto is_called = [this] { return is_stopping_ || is_rotated_; };
+        const auto is_signalled = [this] { return is_stopping_ || is_rotated_; };
         if (error_ != 0) {
             wake_.wait_for(lock, std::chrono::milliseconds(error_ == EAGAIN ? 10 : 1'000),
-                           is_called);
+                           is_signalled);
         } else {
-            wake_.wait(lock, [&] { return is_called() || !waiting_.empty(); });
+            wake_.wait(lock, [&] { return is_signalled() || !waiting_.empty(); });
         }
         is_last = is_stopping_;
         lines += std::exchange(waiting_, {});
-        in_hand_ = lines.size();
-        const bool opens_anew =
-            std::exchange(is_rotated_, false) || (error_ != 0 && error_ != EAGAIN);
+        in_flight_bytes_ = lines.size();
+        const bool reopens = std::exchange(is_rotated_, false) || (error_ != 0 && error_ != EAGAIN);
         lock.unlock();
-        const int error = write_out(lines, opens_anew);
+        const int error = write_out(lines, reopens);
         lock.lock();
         error_ = error;
-        in_hand_ = lines.size();
+        in_flight_bytes_ = lines.size();
     }
     const int error = error_;
     lock.unlock();
-    write_the_rest(std::move(lines), error);
+    drain(std::move(lines), error);
 }
 
-// The reader of a pipe may lag, or be stuck.
-void Audit::write_the_rest(std::string lines, int error) {
-    const auto until = Clock::now() + reader_awaited;
+// The reader of a pipe may be slow or stuck.
+void AuditLog::drain(std::string lines, int error) {
+    const auto until = Clock::now() + drain_timeout;
     while (error == EAGAIN && Clock::now() < until) {
         std::this_thread::sleep_for(std::chrono::milliseconds(1));
         error = write_out(lines, false);
@@ -154,8 +156,8 @@ void Audit::write_the_rest(std::string lines, int error) {
         log::write(log::audit_records_lost, {{"lines", std::ranges::count(lines, '\n')}});
 }
 
-int Audit::write_out(std::string& lines, bool opens_anew) {
-    if (opens_anew) {
+int AuditLog::write_out(std::string& lines, bool reopens) {
+    if (reopens) {
         const int opened = open_audit_file(path_);
         if (opened < 0) return errno;
         ::close(std::exchange(file_, opened));
@@ -171,20 +173,21 @@ int Audit::write_out(std::string& lines, bool opens_anew) {
     return error;
 }
 
-bool Audit::is_broken() const {
+bool AuditLog::is_broken() const {
     const std::lock_guard lock(mutex_);
-    return is_broken_now();
+    return is_broken_locked();
 }
 
-bool Audit::is_broken_now() const {
+bool AuditLog::is_broken_locked() const {
     if (path_.empty()) return log::is_jammed();
-    return (error_ != 0 && error_ != EAGAIN) || in_hand_ + waiting_.size() >= audit_queue_bytes;
+    return (error_ != 0 && error_ != EAGAIN) ||
+           in_flight_bytes_ + waiting_.size() >= audit_queue_bytes;
 }
 
-std::vector<Alarm> Audit::alarms() const {
+std::vector<Alarm> AuditLog::alarms() const {
     const std::lock_guard lock(mutex_);
     std::vector<Alarm> alarms;
-    if (is_broken_now()) {
+    if (is_broken_locked()) {
         const bool has_error = error_ != 0 && error_ != EAGAIN;
         const std::string reason =
             has_error ? std::generic_category().message(error_) : "the output is blocked";
@@ -192,7 +195,7 @@ std::vector<Alarm> Audit::alarms() const {
             make_alarm(AlarmCode::audit_unwritable,
                        {{"destination", path_.empty() ? "the log" : path_}, {"reason", reason}}));
     }
-    if (lost_ != 0 && Clock::now() - lost_at_ < loss_remembered) {
+    if (lost_ != 0 && Clock::now() - lost_at_ < loss_alarm_duration) {
         alarms.push_back(make_alarm(AlarmCode::audit_records_lost, {{"count", lost_}}));
     }
     return alarms;

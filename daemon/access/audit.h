@@ -17,27 +17,27 @@
 
 namespace gavel::daemon {
 
-// Writes the audit into the log, or as JSON lines into a file. A thread of its own writes the file,
-// so a slow disk holds up nobody. Lines that cannot be written wait in a bounded queue, and are
-// tried again each second. From any thread.
-class Audit {
+// Writes audit records to the log, or to a file as JSON lines. A separate thread writes the file,
+// so a slow disk does not delay requests. Lines that cannot be written wait in a bounded queue, and
+// are retried every second. The service owns it, and any thread may use it.
+class AuditLog {
 public:
-    // An empty path: into the log.
-    static Result<std::shared_ptr<Audit>, ConfigError> open(const std::string& path);
-    // Whether open() would fail for the place or its rights. It makes no file.
+    // If the path is empty, records go to the log.
+    static Result<std::shared_ptr<AuditLog>, ConfigError> open(const std::string& path);
+    // Returns why open() would fail because of the path or its permissions. It creates no file.
     static std::optional<ConfigError> check(const std::string& path);
-    Audit(std::string path, int file);
-    ~Audit();
-    Audit(const Audit&) = delete;
-    Audit& operator=(const Audit&) = delete;
+    AuditLog(std::string path, int file);
+    ~AuditLog();
+    AuditLog(const AuditLog&) = delete;
+    AuditLog& operator=(const AuditLog&) = delete;
 
     void write(const api::AuditRecord& record);
-    // The file may have been rotated.
+    // Opens the file again, because it may have been rotated.
     void reopen();
-    // Writes what waits, and logs how many lines it could not.
+    // Writes the queued lines, and logs how many could not be written.
     void stop();
 
-    // Nothing is being written now.
+    // Returns whether records cannot be written at present.
     bool is_broken() const;
     std::vector<Alarm> alarms() const;
 
@@ -45,18 +45,18 @@ private:
     using Clock = std::chrono::steady_clock;
 
     void run();
-    void write_the_rest(std::string lines, int error);
-    // Gives the error, and leaves in `lines` what was not written.
-    int write_out(std::string& lines, bool opens_anew);
-    bool is_broken_now() const;
+    void drain(std::string lines, int error);
+    // Returns an errno or 0, and leaves the unwritten bytes in `lines`.
+    int write_out(std::string& lines, bool reopens);
+    bool is_broken_locked() const;
 
     const std::string path_;
-    int file_;  // The thread's.
+    int file_;  // Only the writer thread uses this while it runs.
     mutable std::mutex mutex_;
     std::condition_variable wake_;
     std::string waiting_;
-    std::size_t in_hand_{};  // Bytes that the thread has taken and not written.
-    int error_{};            // Of the last try.
+    std::size_t in_flight_bytes_{};  // The thread has taken these bytes but not yet written them.
+    int error_{};                    // This is the errno of the last attempt.
     bool is_rotated_{};
     bool is_stopping_{};
     std::uint64_t lost_{};

@@ -9,14 +9,14 @@
 
 namespace gavel::daemon {
 
-// Reads the file of an option only once, for it may be a pipe. Copies share what was read.
+// Reads the token file of an option only once, because it may be a pipe. Copies share the result.
 class TokenReader {
 public:
     using Token = Result<std::string, ConfigError>;
 
     explicit TokenReader(const char* option) : option_(option) {}
 
-    // SIGTERM and SIGINT end a process that waits for a pipe here.
+    // SIGTERM and SIGINT terminate the process while it waits for a pipe here.
     const Token& read(const std::string& path) const;
 
 private:

@@ -6,13 +6,12 @@
 
 #include "api/access/proxies.h"
 #include "base/utf8.h"
-#include "daemon/config/settings.h"
 #include "tls/token.h"
 
 namespace gavel::daemon {
 namespace {
 
-// `field` gives the value in the options.
+// `field` returns a reference to the value in the options.
 template <class Field>
 Setting access_switch(const std::string& name, const std::string& help, Field field) {
     return {
@@ -29,12 +28,12 @@ Setting access_switch(const std::string& name, const std::string& help, Field fi
             }};
 }
 
-Setting access_file(std::string name, std::string help, std::string AccessSettings::*path) {
+Setting access_file(std::string name, std::string help, std::string AccessConfig::*path) {
     return {.name = std::move(name),
             .type = "FILE",
             .help = std::move(help),
             .set = [path](Options& options, const std::string& text) -> std::optional<std::string> {
-                if (tls::without_secrets(text) != text)
+                if (tls::redact_secrets(text) != text)
                     return "expected the path of a file, not the token itself";
                 if (text.empty() || text.find('\0') != std::string::npos || !valid_utf8(text))
                     return "expected a path in UTF-8";
@@ -63,14 +62,14 @@ std::vector<Setting> access_settings() {
         access_file("first-token-file",
                     "File with the access token for admin, the first administrator of a new "
                     "cluster. Requires --require-access.",
-                    &AccessSettings::first_token_file),
+                    &AccessConfig::first_token_file),
         access_file("join-token-file",
                     "File with the join token for --join, as created by gavel member invite.",
-                    &AccessSettings::join_token_file),
+                    &AccessConfig::join_token_file),
         access_file("audit-file",
                     "File to which audit records are appended. SIGHUP reopens it. Default: the "
                     "member's log output.",
-                    &AccessSettings::audit_file),
+                    &AccessConfig::audit_file),
         access_switch(
             "audit-writes",
             "Audit every write, in addition to denied requests and administrative actions.",

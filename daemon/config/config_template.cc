@@ -24,7 +24,7 @@ std::string config_template() {
     defaults.data_dir = "/var/lib/gavel";
     defaults.socket = "/run/gavel/gaveld.sock";
     for (const Setting& setting : settings()) {
-        // A member of a cluster does not have the default name.
+        // The default name is omitted, because a member of a cluster needs its own.
         const std::string standard = setting.name == "name" ? "" : setting.show(defaults);
         const std::string value = standard.empty() ? setting.type : standard;
         text += "\n" + wrap_text(setting.help, "## ", 100) + "#" + setting.name + " = " +

@@ -4,7 +4,8 @@
 
 namespace gavel::daemon {
 
-// The service's gaveld.toml as it is installed: every option explained, and none set.
+// Returns the gaveld.toml that is installed for the service. It explains every option and sets
+// none.
 std::string config_template();
 
 inline constexpr const char* config_template_call = "__config";

@@ -2,11 +2,11 @@
 
 #include <vector>
 
-#include "daemon/config/settings.h"
+#include "daemon/config/setting.h"
 
 namespace gavel::daemon {
 
-// The options of the listener that speaks Consul's API.
+// Returns the options of the Consul-compatible API.
 std::vector<Setting> consul_settings();
 
 }  // namespace gavel::daemon

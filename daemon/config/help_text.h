@@ -5,11 +5,12 @@
 #include <string_view>
 #include <vector>
 
-// The layout of `gaveld --help` and `gaveld recover --help`.
+// Formats `gaveld --help` and `gaveld recover --help`.
 namespace gavel::daemon {
 
+// An example is "--listen HOST:PORT".
 struct HelpRow {
-    std::string term{};  // For example "--listen HOST:PORT".
+    std::string term{};
     std::string text{};
 };
 

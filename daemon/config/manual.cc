@@ -5,8 +5,8 @@
 
 #include "base/manual_page.h"
 #include "daemon/config/options.h"
-#include "daemon/recover/recover.h"
 #include "daemon/config/settings.h"
+#include "daemon/recover/recover.h"
 #include "daemon/version.h"
 
 namespace gavel::daemon {

@@ -13,7 +13,7 @@ namespace fs = std::filesystem;
 // A key or a token that was pasted in place of a path must not appear in a message.
 bool can_be_path(const std::string& text) {
     return !text.empty() && text.find('\0') == std::string::npos && !tls::holds_pem(text) &&
-           tls::without_secrets(text) == text;
+           tls::redact_secrets(text) == text;
 }
 
 // A data directory counts only if it holds any part of a member, or is a dangling link: its volume

@@ -17,18 +17,18 @@ enum class OptionSource : std::uint8_t { command_line, environment, file };
 // The text of an option and where it was found.
 struct GivenOption {
     std::string text{};
-    std::string where{};  // For messages.
+    std::string where{};  // Messages use this to name the source.
     OptionSource source = OptionSource::command_line;
 };
 
 struct PathBases {
-    std::string home{};                        // Empty if HOME is not set.
-    std::filesystem::path config_directory{};  // Absolute.
+    std::string home{};                        // This is empty if HOME is not set.
+    std::filesystem::path config_directory{};  // This path is absolute.
 };
 
 struct ResolvedPath {
     std::string path{};
-    std::optional<std::string> notice{};  // For the operator.
+    std::optional<std::string> notice{};  // This is a warning for the operator.
 };
 
 // Explains quotes or a carriage return that an environment file has left in a value.

@@ -1,4 +1,3 @@
-// ClientUrl of options.h. The fuzzers link it without the parsers of options.
 
 #include <algorithm>
 

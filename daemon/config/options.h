@@ -5,17 +5,17 @@
 #include <filesystem>
 #include <map>
 #include <optional>
-#include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "api/options.h"
 #include "base/address.h"
 #include "base/result.h"
-#include "daemon/config/access_settings.h"
+#include "daemon/access/access_config.h"
 #include "daemon/logging/log.h"
+#include "daemon/tls/tls_config.h"
 #include "daemon/undecodable.h"
-#include "daemon/config/tls_settings.h"
 #include "paxos/messages.h"
 #include "paxos/options.h"
 
@@ -50,8 +50,8 @@ struct Options {
     std::optional<Address> peer_advertise{};
     std::map<std::string, Address> peer_addresses{};  // By name.
     bool insecure_listen = false;
-    TlsSettings tls{};
-    AccessSettings access{};
+    TlsConfig tls{};
+    AccessConfig access{};
 
     std::optional<log::Format> log_format{};  // None: what suits stderr.
     log::Level log_level = log::Level::info;
@@ -79,22 +79,5 @@ std::string to_string(const ClientUrl& url);
 inline constexpr std::uint64_t alpha_max = 4'096;
 inline constexpr std::uint64_t alpha_default = 512;
 inline constexpr std::string_view name_default = "default";
-
-using Environment = std::map<std::string, std::string>;
-Environment environment_of_process();
-// What the unit has noted for this reload, which is taken away; without that, `in_force`.
-Environment take_environment_of_reload(const Environment& in_force);
-
-// What a command line asks for: to run, or only to print something and to end.
-struct Invocation {
-    Options options{};
-    std::optional<std::string> print{};
-    bool only_checks = false;
-};
-
-// `arguments` without the program's name. A flag wins over GAVELD_… in the environment, and that
-// over the file named by --config.
-Result<Invocation, ConfigError> parse_options(std::span<const std::string> arguments,
-                                              const Environment& environment);
 
 }  // namespace gavel::daemon

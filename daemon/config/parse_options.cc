@@ -1,4 +1,4 @@
-#include "daemon/config/options.h"
+#include "daemon/config/parse_options.h"
 
 #include <fnmatch.h>
 #include <unistd.h>
@@ -14,6 +14,7 @@
 #include "base/command_line.h"
 #include "daemon/config/option_paths.h"
 #include "daemon/config/settings.h"
+#include "daemon/config/tls_settings.h"
 #include "daemon/version.h"
 #include "statemachine/levels.h"
 #include "statemachine/limits.h"

@@ -8,9 +8,11 @@
 #include "api/durations.h"
 #include "api/names.h"
 #include "api/server/door.h"
-#include "daemon/startup/bootstrap.h"
+#include "daemon/config/access_settings.h"
 #include "daemon/config/consul_settings.h"
+#include "daemon/config/tls_settings.h"
 #include "daemon/peers/frame.h"
+#include "daemon/startup/bootstrap.h"
 #include "net/local_socket.h"
 #include "persistence/folder.h"
 #include "statemachine/limits.h"
@@ -142,16 +144,6 @@ Setting address(std::string name, std::string help, Get<Address> get) {
                 return std::nullopt;
             },
             .show = [get](const Options& o) { return to_string(read(get, o)); }};
-}
-
-std::vector<std::string> split(std::string_view text) {
-    std::vector<std::string> parts;
-    while (!text.empty()) {
-        const auto comma = text.find(',');
-        parts.emplace_back(text.substr(0, comma));
-        text.remove_prefix(comma == std::string_view::npos ? text.size() : comma + 1);
-    }
-    return parts;
 }
 
 Error set_name(Options& options, const std::string& text) {
@@ -629,22 +621,6 @@ std::string_view option_syntax() {
            "precedence. Write sizes as 64MiB, and durations as 250ms, 15s, 2m or 1h. In a path, ~/ "
            "is the home directory. A relative path in the configuration file is relative to the "
            "directory of that file.";
-}
-
-std::string joined(const std::vector<std::string>& names) {
-    std::string text;
-    for (const auto& name : names) text += (text.empty() ? "" : ",") + name;
-    return text;
-}
-
-// People put blanks behind commas.
-std::vector<std::string> entries_of(std::string_view text) {
-    auto entries = split(text);
-    for (std::string& entry : entries) {
-        entry.erase(entry.find_last_not_of(" \t\r\n") + 1)
-            .erase(0, entry.find_first_not_of(" \t\r\n"));
-    }
-    return entries;
 }
 
 const std::vector<Setting>& settings() {

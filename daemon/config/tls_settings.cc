@@ -5,15 +5,14 @@
 
 #include "api/durations.h"
 #include "base/utf8.h"
-#include "daemon/config/settings.h"
 #include "tls/pem.h"
 
 namespace gavel::daemon {
 namespace {
 
 using api::TlsMode;
-using Wrong = std::optional<std::string>;
-using Port = PortTls TlsSettings::*;
+using ParseError = std::optional<std::string>;
+using Port = PortTls TlsConfig::*;
 
 constexpr std::chrono::hours grace_max{30 * 24};
 
@@ -21,7 +20,7 @@ Setting mode_setting(std::string name, const std::string& help, Port port) {
     return {.name = std::move(name),
             .type = "off|prefer|require",
             .help = help,
-            .set = [port](Options& options, const std::string& text) -> Wrong {
+            .set = [port](Options& options, const std::string& text) -> ParseError {
                 for (const TlsMode mode : {TlsMode::off, TlsMode::prefer, TlsMode::require}) {
                     if (text != to_string(mode)) continue;
                     (options.tls.*port).given_mode = mode;
@@ -36,14 +35,14 @@ Setting mode_setting(std::string name, const std::string& help, Port port) {
                 }};
 }
 
-// `field` gives the path in the settings.
+// `field` returns a reference to the path in a TlsConfig.
 template <class Field>
 Setting file_setting(const std::string& name, const std::string& help, Field field) {
     return {.name = name,
             .type = "FILE",
             .help = help,
-            .set = [field](Options& options, const std::string& text) -> Wrong {
-                // An empty path, as of a variable that is not set, would switch a check off.
+            .set = [field](Options& options, const std::string& text) -> ParseError {
+                // An empty path, for example from an unset variable, would disable a check.
                 if (text.empty() || text.find('\0') != std::string::npos) return "expected a path";
                 if (tls::holds_pem(text)) return "expected the path of a file, not its content";
                 if (!valid_utf8(text)) return "expected a path in UTF-8";
@@ -59,7 +58,7 @@ Setting port_file(const std::string& name, const std::string& help, Port port,
         name, help, [ port, file ](auto& tls) -> auto& { return tls.*port.*file; });
 }
 
-Wrong set_tls_client(Options& options, const std::string& text) {
+ParseError set_tls_client(Options& options, const std::string& text) {
     if (text != "optional" && text != "required") return "expected optional or required";
     options.tls.given_needs_certificate = text == "required";
     return std::nullopt;
@@ -70,7 +69,7 @@ std::string show_tls_client(const Options& options) {
     return !given ? "" : *given ? "required" : "optional";
 }
 
-Wrong set_peer_names(Options& options, const std::string& text) {
+ParseError set_peer_names(Options& options, const std::string& text) {
     options.tls.peer_names = entries_of(text);
     const auto& names = options.tls.peer_names;
     if (names.empty() || std::ranges::find(names, "") != names.end()) {
@@ -79,21 +78,21 @@ Wrong set_peer_names(Options& options, const std::string& text) {
     return std::nullopt;
 }
 
-Wrong set_peer_grace(Options& options, const std::string& text) {
+ParseError set_peer_grace(Options& options, const std::string& text) {
     const auto grace = api::parse_duration(text);
     if (!grace || *grace > grace_max) return "expected a duration from 0s to 720h, such as 72h";
     options.tls.peer_grace = *grace;
     return std::nullopt;
 }
 
-struct Need {
+struct Requirement {
     bool is_unmet;
-    const char* words;
+    const char* message;
 };
 
-// An option that has no effect would let the operator believe in a check that is not made. Only an
-// explicit "off" says that this is meant.
-std::optional<ConfigError> unmet_need(const TlsSettings& tls, bool joins_by_tls) {
+// An option without effect would make the operator rely on a check that does not run. It is
+// accepted only with an explicit "off".
+std::optional<ConfigError> check_requirements(const TlsConfig& tls, bool joins_by_tls) {
     const auto lacks_certificate = [](const PortTls& port, bool has_more) {
         const bool is_wanted = port.given_mode || has_more || !port.key.empty() ||
                                !port.authorities.empty() || !port.revocations.empty();
@@ -102,25 +101,26 @@ std::optional<ConfigError> unmet_need(const TlsSettings& tls, bool joins_by_tls)
     const bool clients_on = tls.clients.mode() != TlsMode::off;
     const bool has_client_rules = tls.given_needs_certificate || !tls.clients.revocations.empty();
     const bool has_peer_rules = !tls.peer_names.empty() || tls.peer_grace.count() > 0;
-    for (const auto& [is_unmet, words] : {
-             Need{lacks_certificate(tls.clients, has_client_rules),
-                  "--tls-cert is required for TLS with clients"},
-             Need{clients_on && has_client_rules && tls.clients.authorities.empty(),
-                  "--tls-client-ca is required for --tls-client and --tls-client-crl"},
-             Need{lacks_certificate(tls.peers, has_peer_rules),
-                  "--peer-cert is required for TLS between members"},
-             Need{tls.peers.mode() != TlsMode::off && tls.peers.authorities.empty(),
-                  "--peer-ca is required, because members verify each other's certificates"},
-             Need{!tls.join_authorities.empty() && !joins_by_tls,
-                  "--join-ca requires --join https://…"},
+    for (const auto& [is_unmet, message] : {
+             Requirement{lacks_certificate(tls.clients, has_client_rules),
+                         "--tls-cert is required for TLS with clients"},
+             Requirement{clients_on && has_client_rules && tls.clients.authorities.empty(),
+                         "--tls-client-ca is required for --tls-client and --tls-client-crl"},
+             Requirement{lacks_certificate(tls.peers, has_peer_rules),
+                         "--peer-cert is required for TLS between members"},
+             Requirement{tls.peers.mode() != TlsMode::off && tls.peers.authorities.empty(),
+                         "--peer-ca is required, because members verify each other's certificates"},
+             Requirement{!tls.join_authorities.empty() && !joins_by_tls,
+                         "--join-ca requires --join https://…"},
          }) {
-        if (is_unmet) return ConfigError{words};
+        if (is_unmet) return ConfigError{message};
     }
     return std::nullopt;
 }
 
-ConfigError open_to_all(const std::string& flag, const Address& address, const std::string& lack) {
-    return {flag + ": other hosts can reach " + to_string(address) + ", and " + lack +
+ConfigError unprotected_listener(const std::string& flag, const Address& address,
+                                 const std::string& reason) {
+    return {flag + ": other hosts can reach " + to_string(address) + ", and " + reason +
             "; secure the listener (docs/security.md), or add --insecure-listen if the network is "
             "trusted"};
 }
@@ -128,8 +128,8 @@ ConfigError open_to_all(const std::string& flag, const Address& address, const s
 }  // namespace
 
 std::vector<Setting> tls_settings() {
-    constexpr Port clients = &TlsSettings::clients;
-    constexpr Port peers = &TlsSettings::peers;
+    constexpr Port clients = &TlsConfig::clients;
+    constexpr Port peers = &TlsConfig::peers;
     return {
         mode_setting("tls",
                      "TLS mode for client connections. prefer accepts both TLS and plaintext. "
@@ -193,25 +193,25 @@ std::vector<Setting> tls_settings() {
 }
 
 Result<void, ConfigError> check_tls(const Options& options) {
-    const TlsSettings& tls = options.tls;
-    if (auto unmet = unmet_need(tls, options.joins_by_tls)) return *std::move(unmet);
+    const TlsConfig& tls = options.tls;
+    if (auto unmet = check_requirements(tls, options.joins_by_tls)) return *std::move(unmet);
     if (options.insecure_listen) return {};
-    const auto lack_of = [](const PortTls& port) {
+    const auto weakness_of = [](const PortTls& port) {
         return port.mode() == TlsMode::off ? "TLS is off" : "plaintext connections are accepted";
     };
     for (const auto& [flag, address] : {std::pair("--listen", std::optional(options.listen)),
                                         std::pair("--consul-listen", options.consul_listen)}) {
         if (!address || is_loopback(*address)) continue;
         if (tls.clients.mode() != TlsMode::require)
-            return open_to_all(flag, *address, lack_of(tls.clients));
+            return unprotected_listener(flag, *address, weakness_of(tls.clients));
         if (!tls.needs_certificate() && !options.access.is_required) {
-            return open_to_all(
+            return unprotected_listener(
                 flag, *address,
                 "clients need no certificate (--tls-client-ca) or token (--require-access)");
         }
     }
     if (!is_loopback(options.peer_listen) && tls.peers.mode() != TlsMode::require) {
-        return open_to_all("--peer-listen", options.peer_listen, lack_of(tls.peers));
+        return unprotected_listener("--peer-listen", options.peer_listen, weakness_of(tls.peers));
     }
     return {};
 }

@@ -28,7 +28,7 @@ std::string one_line(std::string_view text) {
 }
 
 void complain(std::string_view what) {
-    std::fprintf(stderr, "gaveld: %s\n", one_line(tls::without_secrets(std::string(what))).c_str());
+    std::fprintf(stderr, "gaveld: %s\n", one_line(tls::redact_secrets(std::string(what))).c_str());
 }
 
 void remark(std::string_view what) {

@@ -4,8 +4,8 @@
 
 namespace gavel::daemon {
 
-// One line for an answered request: at the level debug, or at info if it is part of a sampled trace
-// and `logs_traces`. From any thread.
+// Logs a completed request at the debug level. If `logs_traces` is set, a request of a sampled
+// trace is logged at the info level. Any thread may call it.
 void log_request(bool logs_traces, const api::AccessRecord& request);
 
 }  // namespace gavel::daemon

@@ -8,42 +8,44 @@
 
 namespace gavel::daemon {
 
-// Waits so long, less than a second, for SIGTERM or SIGINT, which are blocked. True: one has come.
-// It stays pending, so that each caller sees it.
-inline bool is_asked_to_stop(std::chrono::nanoseconds patience = {}) {
-    sigset_t ends;
-    sigemptyset(&ends);
-    for (const int signal : {SIGTERM, SIGINT}) sigaddset(&ends, signal);
-    const timespec time{.tv_sec = 0, .tv_nsec = patience.count()};
-    const int signal = sigtimedwait(&ends, nullptr, &time);
+// Returns whether SIGTERM or SIGINT has arrived, and waits up to `timeout` for one. The signals
+// must be blocked, and the timeout must be below one second. The signal remains pending, so that
+// every caller sees it.
+inline bool is_stop_requested(std::chrono::nanoseconds timeout = {}) {
+    sigset_t signals;
+    sigemptyset(&signals);
+    for (const int signal : {SIGTERM, SIGINT}) sigaddset(&signals, signal);
+    const timespec time{.tv_sec = 0, .tv_nsec = timeout.count()};
+    const int signal = sigtimedwait(&signals, nullptr, &time);
     return signal > 0 && std::raise(signal) == 0;
 }
 
-// A start blocks SIGTERM and SIGINT, and a check of the options does not.
-inline bool are_stops_blocked() {
+// A start blocks SIGTERM and SIGINT, but a check of the options does not.
+inline bool are_stop_signals_blocked() {
     sigset_t blocked;
     return pthread_sigmask(SIG_BLOCK, nullptr, &blocked) == 0 &&
            sigismember(&blocked, SIGTERM) == 1;
 }
 
-// While it lives, SIGTERM and SIGINT end the process at once. Reading a large state takes minutes,
-// nobody is served yet, and a directory is sound whenever its process ends.
-class StopAtOnce {
+// While this object exists, SIGTERM and SIGINT exit the process immediately. Loading a large state
+// takes minutes, no client is served yet, and a data directory survives an exit at any time.
+class ExitOnStopSignal {
 public:
-    StopAtOnce() { heed(true); }
-    ~StopAtOnce() { heed(false); }
-    StopAtOnce(const StopAtOnce&) = delete;
-    StopAtOnce& operator=(const StopAtOnce&) = delete;
+    ExitOnStopSignal() { set_enabled(true); }
+    ~ExitOnStopSignal() { set_enabled(false); }
+    ExitOnStopSignal(const ExitOnStopSignal&) = delete;
+    ExitOnStopSignal& operator=(const ExitOnStopSignal&) = delete;
 
 private:
-    static void heed(bool heeded) {
-        sigset_t ends;
-        sigemptyset(&ends);
-        for (const int signal : {SIGTERM, SIGINT}) sigaddset(&ends, signal);
-        pthread_sigmask(SIG_BLOCK, &ends, nullptr);
-        const auto end = [](int) { ::_exit(0); };
-        for (const int signal : {SIGTERM, SIGINT}) std::signal(signal, heeded ? +end : SIG_DFL);
-        if (heeded) pthread_sigmask(SIG_UNBLOCK, &ends, nullptr);
+    static void set_enabled(bool is_enabled) {
+        sigset_t signals;
+        sigemptyset(&signals);
+        for (const int signal : {SIGTERM, SIGINT}) sigaddset(&signals, signal);
+        pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+        const auto handler = [](int) { ::_exit(0); };
+        for (const int signal : {SIGTERM, SIGINT})
+            std::signal(signal, is_enabled ? +handler : SIG_DFL);
+        if (is_enabled) pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
     }
 };
 

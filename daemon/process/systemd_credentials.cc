@@ -19,7 +19,7 @@ bool is_hidden_credential(const std::string& path) {
 
 }  // namespace
 
-bool uses_hidden_credentials(const TlsSettings& tls) {
+bool uses_hidden_credentials(const TlsConfig& tls) {
     const std::array paths{tls.clients.certificate, tls.clients.key,       tls.clients.authorities,
                            tls.clients.revocations, tls.peers.certificate, tls.peers.key,
                            tls.peers.authorities,   tls.peers.revocations, tls.join_authorities};

@@ -1,12 +1,12 @@
 #pragma once
 
-#include "daemon/config/tls_settings.h"
+#include "daemon/tls/tls_config.h"
 
 namespace gavel::daemon {
 
 // From version 256 on, systemd hides a unit's credentials from its ExecReload= commands. Returns
 // whether a TLS file is such a credential. Checking it would say little anyway, because systemd
 // copies it again at the next start.
-bool uses_hidden_credentials(const TlsSettings& tls);
+bool uses_hidden_credentials(const TlsConfig& tls);
 
 }  // namespace gavel::daemon

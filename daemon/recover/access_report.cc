@@ -6,8 +6,8 @@
 
 #include "api/access/documents.h"
 #include "base/hex.h"
+#include "daemon/config/setting.h"
 #include "daemon/logging/complaint.h"
-#include "daemon/config/settings.h"
 
 namespace gavel::daemon {
 namespace {
@@ -19,7 +19,7 @@ std::string document_of(const T& record) {
     return writer.take();
 }
 
-// Invitations do not come back.
+// Join tokens are omitted, because a recovery does not restore them.
 std::map<std::string, std::vector<std::string>> tokens_by_identity(
     const statemachine::AccessBook& book) {
     std::map<std::string, std::vector<std::string>> tokens;
@@ -31,7 +31,7 @@ std::map<std::string, std::vector<std::string>> tokens_by_identity(
 
 }  // namespace
 
-std::string old_access_text(const statemachine::AccessBook& book) {
+std::string access_report_text(const statemachine::AccessBook& book) {
     if (!book.is_on()) return {};
     std::string text =
         "Access control at that slot is listed below. --access keep restores all of it, including "
@@ -56,7 +56,7 @@ std::string old_access_text(const statemachine::AccessBook& book) {
     return text + '\n';
 }
 
-void add_old_access(const statemachine::AccessBook& book, nlohmann::json& report) {
+void add_access_report(const statemachine::AccessBook& book, nlohmann::json& report) {
     if (!book.is_on()) return;
     auto tokens = tokens_by_identity(book);
     auto& access = report["access"];

@@ -5,12 +5,13 @@
 
 #include "statemachine/access/book.h"
 
-// What would count again in a recovered cluster, though the old one may have taken it away since.
+// Reports the permissions that a recovery would restore, although the old cluster may have revoked
+// them later.
 namespace gavel::daemon {
 
-// A paragraph of the report. Empty: access control is off.
-std::string old_access_text(const statemachine::AccessBook& book);
-// Adds nothing where access control is off.
-void add_old_access(const statemachine::AccessBook& book, nlohmann::json& report);
+// Returns a paragraph of the report, or an empty string if access control is disabled.
+std::string access_report_text(const statemachine::AccessBook& book);
+// Adds nothing if access control is disabled.
+void add_access_report(const statemachine::AccessBook& book, nlohmann::json& report);
 
 }  // namespace gavel::daemon

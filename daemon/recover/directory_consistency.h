@@ -5,27 +5,27 @@
 #include <string>
 #include <vector>
 
-#include "daemon/recover/recovery.h"
+#include "daemon/recover/witness.h"
 
-// What data directories say of each other. The id of a cluster is only a hash of its list of
-// members: it does not tell the member's directory from an older copy, from one that was made after
-// a disk was lost, or from one of another founding (docs/recovery.md).
+// Checks data directories against each other. A cluster ID is only a hash of the initial members.
+// It cannot distinguish a member's directory from an older copy, from a replacement after a lost
+// disk, or from another bootstrap (docs/recovery.md).
 namespace gavel::daemon {
 
-// Fills in Witness::contradiction and Witness::is_set_aside of each.
-void cross_examine(std::span<Witness> witnesses);
+// Sets Witness::contradiction and Witness::is_set_aside for each directory.
+void check_consistency(std::span<Witness> witnesses);
 
-// Why these cannot be put together, where the operator has to choose.
-struct Dispute {
+// The reason why directories cannot be combined, with the choices that the operator has.
+struct DirectoryConflict {
     struct Choice {
         std::vector<const Witness*> directories{};
         std::string keeps{};
         std::string gives_up{};
-        statemachine::Revision above{};  // The highest slot that the other choices know.
+        statemachine::Revision above{};  // This is the highest slot that the other choices know.
     };
     std::string what{};
     std::vector<Choice> choices{};
 };
-std::optional<Dispute> dispute_among(std::span<const Witness> witnesses);
+std::optional<DirectoryConflict> find_directory_conflict(std::span<const Witness> witnesses);
 
 }  // namespace gavel::daemon

@@ -16,11 +16,11 @@ constexpr std::uint16_t client_port = 7400;
 constexpr const char* continued = " \\\n            ";
 
 // The data directory is the one place that the member is known to be able to write to.
-std::string socket_word(const fs::path& folder) {
+std::string quoted_socket_path(const fs::path& folder) {
     std::error_code ignored;
     const std::string path =
         (persistence::plain(fs::absolute(folder, ignored)) / "gaveld.sock").string();
-    return path.size() <= net::socket_path_bytes_max ? shell_word(path) : "\"$HOME\"/gaveld.sock";
+    return path.size() <= net::socket_path_bytes_max ? shell_quote(path) : "\"$HOME\"/gaveld.sock";
 }
 
 // The paths are those that `gavel cert` creates.
@@ -40,7 +40,7 @@ RecoveredAccess recovered_access(const statemachine::AccessBook& old, bool is_ke
     return old.is_narrowed() ? RecoveredAccess::restricted : RecoveredAccess::unrestricted;
 }
 
-std::string shell_word(const std::string& text) {
+std::string shell_quote(const std::string& text) {
     constexpr std::string_view plain =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+.,/:@%";
     if (!text.empty() && text.find_first_not_of(plain) == std::string::npos) return text;
@@ -49,7 +49,8 @@ std::string shell_word(const std::string& text) {
     return quoted + '\'';
 }
 
-std::string how_to_create(const std::string& old_cluster_id, const statemachine::AccessBook& old) {
+std::string create_instructions(const std::string& old_cluster_id,
+                                const statemachine::AccessBook& old) {
     const std::string options =
         "\n    --make-cluster DIRECTORY --peer-address HOST:PORT --accept-loss " + old_cluster_id;
     const std::string text =
@@ -69,8 +70,8 @@ std::string created_text(const fs::path& folder, const persistence::Identity& ma
            ".\n\nNext steps\n";
 }
 
-std::string how_to_start(const fs::path& folder, const persistence::Identity& made,
-                         RecoveredAccess access) {
+std::string start_instructions(const fs::path& folder, const persistence::Identity& made,
+                               RecoveredAccess access) {
     const auto parsed = parse_address(made.peer_address);
     const Address peer = parsed ? *parsed : Address{"127.0.0.1", 0};
     Address listen{peer.host, client_port};
@@ -79,11 +80,11 @@ std::string how_to_start(const fs::path& folder, const persistence::Identity& ma
     const bool requires_access =
         access == RecoveredAccess::restricted || access == RecoveredAccess::reset;
 
-    std::string command = "        gaveld --data-dir " + shell_word(folder.string()) +
-                          " --peer-listen " + shell_word(made.peer_address) + " --listen " +
-                          shell_word(to_string(listen));
+    std::string command = "        gaveld --data-dir " + shell_quote(folder.string()) +
+                          " --peer-listen " + shell_quote(made.peer_address) + " --listen " +
+                          shell_quote(to_string(listen));
     if (access != RecoveredAccess::off) {
-        command += continued + ("--socket " + socket_word(folder)) +
+        command += continued + ("--socket " + quoted_socket_path(folder)) +
                    (requires_access ? " --require-access" : "");
     }
     std::string text =
@@ -96,7 +97,7 @@ std::string how_to_start(const fs::path& folder, const persistence::Identity& ma
         text +=
             "    - Create policies, identities and access tokens over the Unix socket "
             "(docs/access.md):\n        export GAVEL_ENDPOINTS=unix:" +
-            socket_word(folder) + '\n';
+            quoted_socket_path(folder) + '\n';
     }
     if (access != RecoveredAccess::off) {
         text += "    - Create a join token for each further member with gavel member invite.\n";

@@ -12,7 +12,7 @@
 // shell.
 namespace gavel::daemon {
 
-// Access control in a recovered cluster.
+// The state of access control in a recovered cluster.
 enum class RecoveredAccess : std::uint8_t {
     off,
     unrestricted,  // It is enabled, but anonymous access has not been restricted yet.
@@ -22,18 +22,19 @@ enum class RecoveredAccess : std::uint8_t {
 RecoveredAccess recovered_access(const statemachine::AccessBook& old, bool is_kept);
 
 // Quotes the text if a shell would otherwise split or expand it.
-std::string shell_word(const std::string& text);
+std::string shell_quote(const std::string& text);
 
-// The options that turn an inspection into a recovery.
-std::string how_to_create(const std::string& old_cluster_id, const statemachine::AccessBook& old);
+// Returns the options that turn an inspection into a recovery.
+std::string create_instructions(const std::string& old_cluster_id,
+                                const statemachine::AccessBook& old);
 
 // Describes the new member, and ends with the heading of the next steps.
 std::string created_text(const std::filesystem::path& folder, const persistence::Identity& made,
                          statemachine::Revision base);
 
-// The step that starts the new member. The state does not record whether the old cluster used
-// TLS, so there is one command with TLS and one without.
-std::string how_to_start(const std::filesystem::path& folder, const persistence::Identity& made,
-                         RecoveredAccess access);
+// Returns the step that starts the new member. The state does not record whether the old cluster
+// used TLS, so there is one command with TLS and one without.
+std::string start_instructions(const std::filesystem::path& folder,
+                               const persistence::Identity& made, RecoveredAccess access);
 
 }  // namespace gavel::daemon

@@ -11,16 +11,17 @@
 #include <utility>
 
 #include "base/hex.h"
-#include "core/membership/founding.h"
+#include "core/membership/address_book.h"
+#include "core/membership/bootstrap.h"
 #include "core/membership/roster.h"
-#include "daemon/startup/bootstrap.h"
 #include "daemon/logging/complaint.h"
 #include "daemon/node/clock.h"
+#include "daemon/recover/directory_consistency.h"
 #include "daemon/recover/reachability.h"
 #include "daemon/recover/recover_report.h"
 #include "daemon/recover/recovery.h"
 #include "daemon/recover/restore.h"
-#include "daemon/recover/directory_consistency.h"
+#include "daemon/startup/bootstrap.h"
 #include "persistence/failure.h"
 #include "persistence/new_member.h"
 #include "statemachine/access/book.h"
@@ -112,7 +113,7 @@ using Whereabouts = std::multimap<statemachine::MemberNumber, Address>;
 Whereabouts whereabouts_in(std::span<const Witness> witnesses, const Recovery& recovery) {
     Whereabouts heard;
     for (const Witness& witness : witnesses) {
-        heard.merge(AddressBook::addresses_in(witness.log.marks.addresses));
+        heard.merge(core::AddressBook::addresses_in(witness.log.marks.addresses));
         const auto contacts = core::parse_contacts(witness.identity.contacts);
         if (!contacts) continue;
         for (const auto& [member, address] : *contacts) heard.emplace(member.number, address);
@@ -205,7 +206,7 @@ int look_and_make(const RecoverOptions& options) {
     // Any of them may be read again from here on.
     if (witnesses.size() > 1)
         watch_for_damage("one of the directories (inspect each separately to find it)");
-    cross_examine(witnesses);
+    check_consistency(witnesses);
     const auto recovery =
         recover_from(witnesses, options.fill_gaps, given_out(options), options.skipped_slots);
     watch_no_more();

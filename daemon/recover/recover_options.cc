@@ -2,10 +2,10 @@
 #include <algorithm>
 
 #include "base/command_line.h"
-#include "daemon/startup/bootstrap.h"
 #include "daemon/config/help_text.h"
 #include "daemon/recover/recover.h"
 #include "daemon/recover/recovery.h"
+#include "daemon/startup/bootstrap.h"
 #include "persistence/folder.h"
 
 namespace gavel::daemon {

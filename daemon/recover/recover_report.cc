@@ -137,12 +137,12 @@ std::string sentences(const char* title, const std::vector<std::string>& list) {
     return text;
 }
 
-std::string choices_text(const Dispute& dispute) {
+std::string choices_text(const DirectoryConflict& conflict) {
     std::string text;
-    for (const auto& choice : dispute.choices) {
+    for (const auto& choice : conflict.choices) {
         text += text.empty() ? "Either" : "Or";
         for (const Witness* each : choice.directories)
-            text += " --data-dir " + shell_word(each->folder.string());
+            text += " --data-dir " + shell_quote(each->folder.string());
         text += " --above " + std::to_string(choice.above) + "\n" + line("keeps", choice.keeps) +
                 line("loses", choice.gives_up) + "\n";
     }
@@ -170,7 +170,7 @@ std::string verdict_text(const Report& report, const Recovery& recovery) {
         text = "Do not start these members: one of the directories is an outdated copy.\n";
     }
     const auto& best = report.witnesses[recovery.best];
-    return text + how_to_create(best.identity.cluster_id, *recovery.state.access());
+    return text + create_instructions(best.identity.cluster_id, *recovery.state.access());
 }
 
 std::string made_text(const Report& report, const Recovery& recovery) {
@@ -189,8 +189,8 @@ std::string made_text(const Report& report, const Recovery& recovery) {
             "cluster last\n      responded. No TTL is known, but the lost members may have granted "
             "locks.\n";
     }
-    text += how_to_start(report.made_in, made,
-                         recovered_access(*recovery.state.access(), report.keeps_access)) +
+    text += start_instructions(report.made_in, made,
+                               recovered_access(*recovery.state.access(), report.keeps_access)) +
             "    - Add the other members with gaveld --join, each with an empty data directory.\n  "
             "  - Never start the old members again. Keep their directories until you have verified "
             "the\n      new cluster.\n";
@@ -254,7 +254,7 @@ json part_json(const Witness& witness) {
     return told;
 }
 
-json part_json(const Dispute::Choice& choice) {
+json part_json(const DirectoryConflict::Choice& choice) {
     json directories = json::array();
     for (const Witness* each : choice.directories) directories.push_back(each->folder.string());
     return {{"directories", directories},
@@ -388,7 +388,8 @@ Balance balance_of(const Recovery& recovery) {
 std::string text_of(const Report& report) {
     std::string text;
     for (const Witness& witness : report.witnesses) text += witness_text(witness) + "\n";
-    if (const auto dispute = dispute_among(report.witnesses)) text += choices_text(*dispute);
+    if (const auto conflict = find_directory_conflict(report.witnesses))
+        text += choices_text(*conflict);
     if (!report.recovery) return text;
     const Recovery& recovery = *report.recovery;
     const Balance balance = balance_of(recovery);
@@ -397,7 +398,7 @@ std::string text_of(const Report& report) {
             ". Replaying the logs advances it to slot " +
             std::to_string(recovery.carried.last.number) + ".\n\n";
     text += sentences("Kept", balance.kept) + sentences("Lost", balance.lost) + "\n";
-    text += old_access_text(*recovery.state.access());
+    text += access_report_text(*recovery.state.access());
     return text + (report.made ? made_text(report, recovery) : verdict_text(report, recovery));
 }
 
@@ -408,12 +409,12 @@ std::string json_of(const Report& report) {
     }
     if (report.recovery) {
         whole["recovery"] = part_json(*report.recovery, report);
-        add_old_access(*report.recovery->state.access(), whole);
+        add_access_report(*report.recovery->state.access(), whole);
     } else {
         whole["error"] = report.recovery.error().what;
     }
-    if (const auto dispute = dispute_among(report.witnesses)) {
-        for (const auto& choice : dispute->choices) whole["choices"].push_back(part_json(choice));
+    if (const auto conflict = find_directory_conflict(report.witnesses)) {
+        for (const auto& choice : conflict->choices) whole["choices"].push_back(part_json(choice));
     }
     if (report.made) {
         whole["made"] = {{"directory", report.made_in.string()},

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "core/membership/roster.h"
-#include "daemon/startup/bootstrap.h"
 #include "daemon/recover/directory_consistency.h"
+#include "daemon/startup/bootstrap.h"
 #include "paxos/quorum.h"
 #include "proto/codec.h"
 
@@ -15,37 +15,17 @@ namespace gavel::daemon {
 namespace {
 
 using paxos::Slot;
-using persistence::Survivor;
 using statemachine::Machine;
 using statemachine::Member;
 using statemachine::MemberNumber;
 using statemachine::Revision;
 
-struct Loaded {
-    Machine machine;
-    Survivor::State state{};
-};
-
-Result<Loaded, ConfigError> load(const std::filesystem::path& folder, const Survivor& survivor) {
-    const auto& identity = survivor.identity();
-    Loaded loaded{Machine({}, identity.alpha, founders_of(identity))};
-    auto state =
-        survivor.load_state([&](statemachine::Row row) { loaded.machine.load(std::move(row)); });
-    if (!state) return ConfigError{state.error().what};
-    if (state->globals && !loaded.machine.finish_load(*state->globals)) {
-        return ConfigError{
-            folder.string() +
-            ": the state on disk is corrupt: its hash or its membership epochs are invalid"};
-    }
-    loaded.state = std::move(*state);
-    return loaded;
-}
-
 std::string shown(Slot slot) { return std::to_string(slot.number); }
 
 // Why these cannot be put together.
 std::optional<ConfigError> misfit(std::span<const Witness> witnesses) {
-    if (const auto dispute = dispute_among(witnesses)) return ConfigError{dispute->what};
+    if (const auto conflict = find_directory_conflict(witnesses))
+        return ConfigError{conflict->what};
     std::map<Slot, const Witness*> states;
     for (const Witness& witness : witnesses) {
         if (!witness.has_state()) continue;
@@ -237,49 +217,6 @@ void judge_majorities(std::span<const Witness> witnesses, Recovery& recovery) {
 
 }  // namespace
 
-bool Witness::has_state() const {
-    return trouble.empty() && state_trouble.empty() && !log.marks.diverged && !is_set_aside;
-}
-
-Slot Witness::highest_accepted() const {
-    const auto& entries = log.durable.log;
-    return entries.empty() ? std::max(applied(), log.durable.cut) : entries.rbegin()->first;
-}
-
-bool Witness::can_start() const { return tells_all() && has_state() && !log.marks.retired; }
-
-Witness examine(const std::filesystem::path& folder) {
-    Witness witness{.folder = folder};
-    auto survivor = Survivor::open(folder);
-    if (!survivor) {
-        witness.trouble = survivor.error().what;
-        witness.is_too_new = survivor.error().is_too_new;
-        witness.is_in_use = survivor.error().is_in_use;
-        return witness;
-    }
-    witness.survivor = std::move(*survivor);
-    witness.identity = witness.survivor->identity();
-
-    std::optional<Survivor::State> state;
-    const auto loaded = load(folder, *witness.survivor);
-    if (loaded) {
-        state = loaded->state;
-        witness.globals = loaded->machine.globals();
-        witness.hash = loaded->machine.hash();
-    } else {
-        witness.state_trouble = loaded.error().what;
-    }
-    auto log = witness.survivor->read_log(state);
-    // Its state is not gone on from, but another one that is behind may be, by these entries.
-    if (log && log->marks.diverged) log = witness.survivor->read_log(std::nullopt);
-    if (log) {
-        witness.log = std::move(*log);
-    } else {
-        witness.log_trouble = log.error().what;
-    }
-    return witness;
-}
-
 std::optional<Revision> first_revision_beyond(Slot highest) {
     if (highest.number > revision_max - 3 * revision_gap) return std::nullopt;
     return (highest.number / revision_gap + 2) * revision_gap;
@@ -310,7 +247,7 @@ Result<Recovery, ConfigError> recover_from(std::span<const Witness> witnesses, b
     for (const Witness& witness : witnesses) {
         if (witness.has_log() && !witness.is_set_aside) logs.push_back(witness.log.durable);
     }
-    auto loaded = load(chosen.folder, *chosen.survivor);
+    auto loaded = load_machine(chosen.folder, *chosen.survivor);
     if (!loaded) return loaded.error();
     // A gap that a lost message left is shorter than what may be open at once.
     const auto gap_max = fill_gaps ? std::optional(chosen.identity.alpha - 1) : std::nullopt;

@@ -10,46 +10,13 @@
 #include "base/address.h"
 #include "base/result.h"
 #include "core/membership/carry_over.h"
+#include "daemon/recover/witness.h"
 #include "daemon/undecodable.h"
-#include "persistence/survivor.h"
 #include "statemachine/machine.h"
 
 // What is left of a cluster that lost its majority for good, and what can be made of it
 // (docs/recovery.md). Reads data directories and changes none.
 namespace gavel::daemon {
-
-// A data directory and what it knows. Members are kept out of it for as long as this lives.
-struct Witness {
-    std::filesystem::path folder{};
-    std::string trouble{};  // Why nothing of it can be read. Empty: some can.
-    bool is_too_new{};      // That is the trouble, so it may be the best of all.
-    bool is_in_use{};       // The trouble is that a gaveld has it open.
-    std::optional<persistence::Survivor> survivor{};
-    persistence::Identity identity{};
-
-    std::string log_trouble{};  // Why its log cannot be read. Empty: it can.
-    persistence::Survivor::Log log{};
-
-    std::string state_trouble{};      // Likewise.
-    statemachine::Globals globals{};  // As of its state.
-    std::uint64_t hash{};             // Of its state.
-
-    // Why the other directories show that it is not all that its member had. Empty: they do not.
-    std::string contradiction{};
-    bool is_set_aside{};  // It is contradicted, and nothing is taken from it.
-
-    bool has_log() const { return trouble.empty() && log_trouble.empty(); }
-    // Its state may be gone on from: it is readable, and no majority found it to be another.
-    bool has_state() const;
-    // Whatever the member accepted stands in its log, or is damaged there: the others have seen no
-    // more of it than that.
-    bool tells_all() const { return has_log() && !log.marks.set_back && contradiction.empty(); }
-    // A gaveld would serve from it, as the member that it is.
-    bool can_start() const;
-    paxos::Slot applied() const { return {globals.applied}; }
-    paxos::Slot highest_accepted() const;
-};
-Witness examine(const std::filesystem::path& folder);
 
 // How far beyond everything that is known a new cluster begins. Tokens and revisions are slots, and
 // the lost majority may have given out more than is known: with 100,000 commands in each second
@@ -94,7 +61,7 @@ struct Recovery {
     std::vector<statemachine::Member> members() const;
 };
 
-// The witnesses have been cross-examined (testimony.h). A new cluster begins beyond `above`, too.
+// The witnesses have passed check_consistency(). A new cluster begins beyond `above`, too.
 // Of the slots `named`, those are skipped whose commands cannot be decoded. An error says why
 // nothing can be made of them.
 Result<Recovery, ConfigError> recover_from(std::span<const Witness> witnesses, bool fill_gaps,

@@ -24,7 +24,7 @@ std::string members_of(const statemachine::Machine& state) {
 }
 
 std::string advice(const RestoreReport& report) {
-    return how_to_create(report.backup.header.cluster_id, *report.backup.state.access()) +
+    return create_instructions(report.backup.header.cluster_id, *report.backup.state.access()) +
            "\nAlso add --above REVISION if a revision or fencing token above " +
            std::to_string(report.base) + " was ever issued.\n";
 }
@@ -42,8 +42,9 @@ std::string restored_text(const RestoreReport& report) {
                           api::format_duration(std::chrono::milliseconds(ttl)) + ".\n"
                     : "The backup has no session with a TTL.\n";
     return text +
-           how_to_start(report.made_in, made,
-                        recovered_access(*report.backup.state.access(), report.keeps_access)) +
+           start_instructions(
+               report.made_in, made,
+               recovered_access(*report.backup.state.access(), report.keeps_access)) +
            "    - Add the other members with gaveld --join, each with an empty data directory.\n   "
            " - Never start the old members again.\n";
 }
@@ -68,7 +69,7 @@ std::string text_of(const RestoreReport& report) {
             "    - all schemas and quotas: the version that wrote this backup did not include "
             "them. Set them again\n";
     }
-    text += "\n" + old_access_text(*state.access());
+    text += "\n" + access_report_text(*state.access());
     return text + (made ? restored_text(report) : advice(report));
 }
 
@@ -89,7 +90,7 @@ std::string json_of(const RestoreReport& report) {
                  {"without_rules", backup.without_rules}}},
                {"first_revision", report.base},
                {"longest_ttl_ms", nullptr}};
-    add_old_access(*backup.state.access(), whole);
+    add_access_report(*backup.state.access(), whole);
     // Of no session nothing is known, and not that there was none.
     if (const auto ttl = longest_ttl(backup.state); ttl > 0) whole["longest_ttl_ms"] = ttl;
     if (report.made) {

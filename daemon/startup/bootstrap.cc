@@ -244,16 +244,17 @@ Result<persistence::Identity, ConfigError> new_identity(const Options& options,
         .peer_address = to_string(own->peer_address)};
 }
 
-GivenAddresses given_addresses(const Options& options, const persistence::Identity& identity) {
-    GivenAddresses given{.listen = options.peer_listen,
-                         .advertise = options.peer_advertise,
-                         .by_name = options.peer_addresses};
+core::ConfiguredAddresses given_addresses(const Options& options,
+                                          const persistence::Identity& identity) {
+    core::ConfiguredAddresses given{.listen = options.peer_listen,
+                                    .advertise = options.peer_advertise,
+                                    .by_name = options.peer_addresses};
     const auto founders = parse_initial_cluster(options.initial_cluster.value_or(""));
     if (!founders) return given;
     // A member that has joined may have another list than the founders had.
     for (const statemachine::Member& founder : founders_of(identity)) {
         const auto listed = std::ranges::find(*founders, founder.name, &InitialMember::name);
-        if (listed != founders->end()) given.founders[founder.id] = listed->peer_address;
+        if (listed != founders->end()) given.initial_members[founder.id] = listed->peer_address;
     }
     return given;
 }

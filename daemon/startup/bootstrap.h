@@ -8,8 +8,8 @@
 
 #include "base/address.h"
 #include "base/result.h"
-#include "daemon/config/options.h"
 #include "core/membership/address_book.h"
+#include "daemon/config/options.h"
 #include "paxos/types.h"
 #include "persistence/identity.h"
 #include "statemachine/types.h"
@@ -56,7 +56,8 @@ std::string without_wildcard(const std::string& client_url, const Address& peer_
 // Where the others reach a member that is alone or joins.
 Result<Address, ConfigError> own_peer_address(const Options& options);
 
-GivenAddresses given_addresses(const Options& options, const persistence::Identity& identity);
+core::ConfiguredAddresses given_addresses(const Options& options,
+                                          const persistence::Identity& identity);
 
 // What a new data directory is to remember. `incarnation`: random.
 Result<persistence::Identity, ConfigError> new_identity(const Options& options,

@@ -7,7 +7,8 @@
 #include "daemon/config/options.h"
 #include "persistence/log/log_store.h"
 
-// Which member a start is: the one in its data directory, a founder, or one that joins.
+// Decides what a start does with its data directory: continue as the member in it, bootstrap a
+// cluster, or join one.
 namespace gavel::daemon {
 
 struct OpenedLog {
@@ -15,12 +16,14 @@ struct OpenedLog {
     bool has_joined_with_access{};
 };
 
-// A directory remembers who it is, and the options must agree with it. One that nobody has used
-// gives way to them. SIGTERM and SIGINT are blocked.
+// Opens the member's log, and creates it if necessary. The options must agree with the identity in
+// the directory, unless the directory has never been used and can be reinitialised. The caller must
+// have blocked SIGTERM and SIGINT.
 Result<OpenedLog, persistence::StorageError> open_member_log(const Options& options,
                                                              std::uint64_t beyond_bytes);
 
-// Why the directory does not fit these options or this program. A member may run in it meanwhile.
+// Returns why the directory does not match these options or this version. A member may be running
+// in it.
 std::optional<persistence::StorageError> check_directory(const Options& options);
 
 }  // namespace gavel::daemon

@@ -61,7 +61,7 @@ Result<void, ConfigError> can_listen_at(const std::string& socket) {
 }
 
 void warn_if_unreachable(std::string_view option, const Address& given,
-                      const std::vector<Address>& bound) {
+                         const std::vector<Address>& bound) {
     const auto warn = [&](const log::Event& event) {
         log::write(event, {{"option", option}, {"address", to_string(bound.front())}});
     };

@@ -11,7 +11,7 @@
 namespace gavel::daemon {
 namespace {
 
-bool is_members_own(const paxos::Value& value) {
+bool is_internal_command(const paxos::Value& value) {
     if (value.is_noop()) return true;
     const auto entry = proto::decode_entry(value.command.view());
     return entry && (std::holds_alternative<statemachine::LeaderStart>(entry->command) ||
@@ -33,17 +33,17 @@ bool is_unused(const persistence::Survivor& survivor) {
     if (!is_lone_founder(survivor.identity())) {
         return !state->globals && !durable.promised && !durable.attempted && durable.log.empty();
     }
-    // A lone member has voted, and only by itself.
+    // A single member has voted, but only by itself.
     const bool has_added_members = state->globals && state->globals->next_member > 2;
     return log->others.empty() && !has_added_members &&
            std::ranges::all_of(durable.log, [](const auto& slot) {
-               return is_members_own(slot.second.proposal.value);
+               return is_internal_command(slot.second.proposal.value);
            });
 }
 
 }  // namespace
 
-bool has_met_all_founders(const std::filesystem::path& folder) {
+bool has_met_all_initial_members(const std::filesystem::path& folder) {
     const auto survivor = persistence::Survivor::open(folder);
     if (!survivor) return true;
     const auto log = survivor->read_log(std::nullopt);
@@ -53,10 +53,10 @@ bool has_met_all_founders(const std::filesystem::path& folder) {
 }
 
 Result<bool, persistence::StorageError> discard_if_unused(const std::filesystem::path& folder) {
-    // It keeps members out until the files are gone.
+    // The open directory is locked, so no member can start until the files are deleted.
     const auto survivor = persistence::Survivor::open(folder);
     if (!survivor) return survivor.error();
-    // New files would not stand on the disk that a link leads to.
+    // New files would not be on the disk that a link points to.
     std::error_code ignored;
     const bool has_links =
         is_symlink(folder / "log", ignored) || is_symlink(folder / "state", ignored);
@@ -69,7 +69,7 @@ bool is_dispensable(const std::filesystem::path& folder) {
     const auto survivor = persistence::Survivor::open(folder);
     if (!survivor) return false;
     const auto log = survivor->read_log(std::nullopt);
-    // Founders that have met it would accept no other directory in its place.
+    // Initial members that have met it would accept no other directory in its place.
     return log && (log->marks.retired || (log->others.empty() && is_unused(*survivor)));
 }
 

@@ -5,10 +5,12 @@
 
 namespace gavel::daemon {
 
-// 14 days before its end, or in the last quarter of a shorter life.
-bool is_near_its_end(tls::Validity validity, tls::Date now);
+// Returns true from 14 days before the expiry, or in the last quarter of the validity period if
+// that is shorter.
+bool is_expiring(tls::Validity validity, tls::Date now);
 
-// Adds when the certificates of each file end, and an alarm for each date that needs the operator.
-void add_endings(const tls::Credentials& credentials, tls::Date now, api::TlsStatus& status);
+// Adds the expiry date of each file to `status`, and an alarm for each date that needs the
+// operator's attention.
+void add_expiry_status(const tls::Credentials& credentials, tls::Date now, api::TlsStatus& status);
 
 }  // namespace gavel::daemon

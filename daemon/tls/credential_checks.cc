@@ -9,78 +9,81 @@
 namespace gavel::daemon {
 namespace {
 
-using Dates = tls::Trust::Dates;
+using DateCheck = tls::TrustStore::DateCheck;
 
-std::vector<tls::Certificate> all_authorities(const std::vector<const tls::Trust*>& trusts) {
+std::vector<tls::Certificate> all_authorities(const std::vector<const tls::TrustStore*>& trusts) {
     std::vector<tls::Certificate> all;
-    for (const tls::Trust* each : trusts) {
+    for (const tls::TrustStore* each : trusts) {
         all.insert(all.end(), each->authorities().begin(), each->authorities().end());
     }
     return all;
 }
 
 bool is_signed(const tls::RevocationList& list, const tls::Certificate& authority) {
-    return list.claims_to_be_of(authority) && list.is_signed_by(authority);
+    return list.has_issuer_name_of(authority) && list.is_signed_by(authority);
 }
 
-// A member whose dates are wrong already has to start, and to take other files. And an operator may
-// end a grace.
-Dates dates_that_count(const Ports& next, const Ports& before) {
+// Dates are ignored if they are already invalid, because the member must still start and accept
+// other files. They are also ignored when an operator shortens the grace period.
+DateCheck choose_date_check(const PortCredentials& next, const PortCredentials& before) {
     const bool is_current =
         before.peers && before.peers->trust->rules().grace <= next.peers->trust->rules().grace &&
-        before.verdict_on(before.peers->proof->chain, Dates::count);
-    return is_current ? Dates::count : Dates::are_ignored;
+        before.verify_as_peer(before.peers->key_pair->chain, DateCheck::enforce);
+    return is_current ? DateCheck::enforce : DateCheck::ignore;
 }
 
-std::vector<tls::RevocationList> fresh_lists(const tls::Trust& trust, const Ports& before) {
-    std::vector<tls::RevocationList> fresh = trust.lists();
-    for (const tls::Trust* old : before.trusts()) {
-        for (const tls::RevocationList& list : old->lists()) std::erase(fresh, list);
+std::vector<tls::RevocationList> new_lists(const tls::TrustStore& trust,
+                                           const PortCredentials& before) {
+    std::vector<tls::RevocationList> added = trust.lists();
+    for (const tls::TrustStore* old : before.trusts()) {
+        for (const tls::RevocationList& list : old->lists()) std::erase(added, list);
     }
-    return fresh;
+    return added;
 }
 
-// A list that revokes the member's own certificate is taken, because the key may be stolen. A CA
-// file that has this effect alone is a mistake.
-bool may_revoke_the_member(const Ports& next, const Ports& before) {
+// A list that revokes the member's own certificate is accepted, because the key may have been
+// stolen. A CA file that has this effect by itself is a mistake.
+bool may_revoke_the_member(const PortCredentials& next, const PortCredentials& before) {
     if (!before.peers) return true;
-    const auto path = before.verdict_on(before.peers->proof->chain, Dates::are_ignored);
+    const auto path = before.verify_as_peer(before.peers->key_pair->chain, DateCheck::ignore);
     const auto known = all_authorities(before.trusts());
-    return !path || std::ranges::any_of(next.trusts(), [&](const tls::Trust* each) {
+    return !path || std::ranges::any_of(next.trusts(), [&](const tls::TrustStore* each) {
         return each->revokes(*path, known);
     });
 }
 
 }  // namespace
 
-std::vector<const tls::Trust*> Ports::trusts() const {
-    std::vector<const tls::Trust*> found;
+std::vector<const tls::TrustStore*> PortCredentials::trusts() const {
+    std::vector<const tls::TrustStore*> found;
     for (const auto& port : {clients, peers}) {
         if (port && port->trust) found.push_back(port->trust.get());
     }
     return found;
 }
 
-Result<tls::Chain, tls::Distrust> Ports::verdict_on(const tls::Chain& chain, Dates dates) const {
-    return tls::verdict_at(*peers->trust, clients ? clients->trust.get() : nullptr, chain, dates);
+Result<tls::Chain, tls::ChainError> PortCredentials::verify_as_peer(const tls::Chain& chain,
+                                                                    DateCheck dates) const {
+    return tls::verify_at_port(*peers->trust, clients ? clients->trust.get() : nullptr, chain,
+                               dates);
 }
 
-bool Ports::revoke(const tls::Chain& chain) const {
-    // A chain may carry a revoked CA that no handshake uses.
-    if (peers && verdict_on(chain, Dates::are_ignored)) return false;
+bool PortCredentials::revokes(const tls::Chain& chain) const {
+    // A chain may contain a revoked CA that no handshake uses.
+    if (peers && verify_as_peer(chain, DateCheck::ignore)) return false;
     const auto all = trusts();
     auto known = all_authorities(all);
     known.insert(known.begin(), chain.begin() + 1, chain.end());
     return std::ranges::any_of(
-        all, [&](const tls::Trust* each) { return each->revokes({chain.front()}, known); });
+        all, [&](const tls::TrustStore* each) { return each->revokes({chain.front()}, known); });
 }
 
-std::optional<ConfigError> lets_clients_pass_for_members(const Ports& next) {
+std::optional<ConfigError> check_client_ca_separation(const PortCredentials& next) {
     if (next.trusts().size() < 2) return std::nullopt;
-    const tls::Trust& members = *next.peers->trust;
+    const tls::TrustStore& members = *next.peers->trust;
     if (!members.rules().names.empty()) return std::nullopt;
     const auto signs_members = [&](const tls::Certificate& authority) {
-        return members.judge({authority}, Dates::are_ignored).has_value() ||
+        return members.verify({authority}, DateCheck::ignore).has_value() ||
                std::ranges::any_of(members.authorities(),
                                    [&](const auto& other) { return other.has_key_of(authority); });
     };
@@ -92,41 +95,44 @@ std::optional<ConfigError> lets_clients_pass_for_members(const Ports& next) {
         "the names of the members' certificates in --peer-names, or use a separate CA for members"};
 }
 
-// The others have the same CAs as a rule, and would refuse this member.
-// A start accepts an expired certificate, which the other members then reject. A reload keeps the
-// old certificate if the new one is expired or revoked.
-std::optional<ConfigError> passes_for_no_member(const Ports& next, const Ports& before) {
+// The other members normally have the same CAs. A start accepts an expired certificate, which the
+// other members then reject. A reload keeps the old certificate if the new one is expired or
+// revoked.
+std::optional<ConfigError> check_member_certificate(const PortCredentials& next,
+                                                    const PortCredentials& before) {
     if (!next.peers) return std::nullopt;
     const tls::Setup& setup = next.peers->setup;
-    const auto verdict = next.verdict_on(next.peers->proof->chain, dates_that_count(next, before));
-    if (verdict) return std::nullopt;
-    if (verdict.error().code == X509_V_ERR_CERT_REVOKED && may_revoke_the_member(next, before)) {
+    const auto result =
+        next.verify_as_peer(next.peers->key_pair->chain, choose_date_check(next, before));
+    if (result) return std::nullopt;
+    if (result.error().code == X509_V_ERR_CERT_REVOKED && may_revoke_the_member(next, before)) {
         return std::nullopt;
     }
-    const std::string& what = verdict.error().what;
-    if (verdict.error().code != X509_V_ERR_CERT_REJECTED) {
-        return trouble_with(setup.certificate,
-                            what + " (--peer-ca " + setup.authorities.path + ')');
+    const std::string& what = result.error().what;
+    if (result.error().code != X509_V_ERR_CERT_REJECTED) {
+        return file_error(setup.certificate, what + " (--peer-ca " + setup.authorities.path + ')');
     }
-    return trouble_with(setup.certificate, setup.rules.names.empty()
-                                               ? what + " (--tls-client-ca)"
-                                               : "has none of the names in --peer-names");
+    return file_error(setup.certificate, setup.rules.names.empty()
+                                             ? what + " (--tls-client-ca)"
+                                             : "has none of the names in --peer-names");
 }
 
-std::optional<ConfigError> brings_a_forged_list(const Ports& next, const Ports& before) {
+std::optional<ConfigError> check_list_signatures(const PortCredentials& next,
+                                                 const PortCredentials& before) {
     const auto authorities = all_authorities(next.trusts());
-    // An old CA's list may come together with the file that takes that CA out.
+    // An old CA's list may arrive together with the file that removes that CA.
     auto signers = all_authorities(before.trusts());
     signers.insert(signers.end(), authorities.begin(), authorities.end());
-    for (const tls::Trust* trust : next.trusts()) {
-        for (const tls::RevocationList& list : fresh_lists(*trust, before)) {
-            const auto is_deceived = [&](const tls::Certificate& authority) {
-                return list.claims_to_be_of(authority) &&
+    for (const tls::TrustStore* trust : next.trusts()) {
+        for (const tls::RevocationList& list : new_lists(*trust, before)) {
+            const auto lacks_valid_list = [&](const tls::Certificate& authority) {
+                return list.has_issuer_name_of(authority) &&
                        std::ranges::none_of(trust->lists(), [&](const tls::RevocationList& other) {
                            return is_signed(other, authority);
                        });
             };
-            if (!list.is_signed_by_any(signers) && std::ranges::any_of(authorities, is_deceived)) {
+            if (!list.is_signed_by_any(signers) &&
+                std::ranges::any_of(authorities, lacks_valid_list)) {
                 return ConfigError{list.origin +
                                    " contains a revocation list that is not signed by its CA"};
             }
@@ -135,10 +141,10 @@ std::optional<ConfigError> brings_a_forged_list(const Ports& next, const Ports& 
     return std::nullopt;
 }
 
-std::set<std::string> files_with_stray_lists(const Ports& ports) {
+std::set<std::string> files_with_untrusted_lists(const PortCredentials& ports) {
     const auto authorities = all_authorities(ports.trusts());
     std::set<std::string> files;
-    for (const tls::Trust* trust : ports.trusts()) {
+    for (const tls::TrustStore* trust : ports.trusts()) {
         for (const tls::RevocationList& list : trust->lists()) {
             if (!list.is_signed_by_any(authorities)) files.insert(list.origin);
         }

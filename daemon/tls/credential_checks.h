@@ -9,34 +9,38 @@
 #include "base/result.h"
 #include "tls/keyring.h"
 
-// What speaks against files of TLS that are sound in themselves.
+// Checks of TLS credentials whose files are valid individually.
 namespace gavel::daemon {
 
-// The files of both ports, as they are or as they would be. A handshake heeds both, so nothing is
-// judged by one alone. Null: that port speaks no TLS, or is not read yet.
-struct Ports {
+// The current or proposed credentials of both ports. They are checked together, because a handshake
+// uses both. A pointer is null if that port has no TLS, or if its files have not been read yet.
+struct PortCredentials {
     std::shared_ptr<const tls::Credentials> clients{};
     std::shared_ptr<const tls::Credentials> peers{};
 
-    // Of the ports that ask for certificates.
-    std::vector<const tls::Trust*> trusts() const;
-    // Of a chain at the peers' port.
-    Result<tls::Chain, tls::Distrust> verdict_on(const tls::Chain& chain,
-                                                 tls::Trust::Dates dates) const;
-    // Whether any list takes it back, whoever vouches for it.
-    bool revoke(const tls::Chain& chain) const;
+    // Returns the trust stores of the ports that request certificates.
+    std::vector<const tls::TrustStore*> trusts() const;
+    // Verifies a chain as the peer port would.
+    Result<tls::Chain, tls::ChainError> verify_as_peer(const tls::Chain& chain,
+                                                       tls::TrustStore::DateCheck dates) const;
+    // Returns whether any list revokes the chain, whichever CA has issued it.
+    bool revokes(const tls::Chain& chain) const;
 };
 
-std::optional<ConfigError> lets_clients_pass_for_members(const Ports& next);
-// `before` has no port at a start.
-std::optional<ConfigError> passes_for_no_member(const Ports& next, const Ports& before);
+std::optional<ConfigError> check_client_ca_separation(const PortCredentials& next);
+// Rejects a member's own certificate if the other members would reject it. At a start, `before` is
+// empty.
+std::optional<ConfigError> check_member_certificate(const PortCredentials& next,
+                                                    const PortCredentials& before);
 
-// A list with a damaged signature would undo the revocations of the one that it replaces. A list
-// may stay if it is in force or beside a sound one: its CA may have left, and a new one have its
-// name.
-std::optional<ConfigError> brings_a_forged_list(const Ports& next, const Ports& before);
+// Rejects a new list with an invalid signature, which would undo the revocations of the list that
+// it replaces. A list is accepted if it is already in use or is accompanied by a valid one, because
+// its CA may have been replaced by another with the same name.
+std::optional<ConfigError> check_list_signatures(const PortCredentials& next,
+                                                 const PortCredentials& before);
 
-// The files with a list that none of the CAs has signed. The operator believes that it counts.
-std::set<std::string> files_with_stray_lists(const Ports& ports);
+// Returns the files with a list that none of the CAs has signed. The operator probably believes
+// that such a list applies.
+std::set<std::string> files_with_untrusted_lists(const PortCredentials& ports);
 
 }  // namespace gavel::daemon

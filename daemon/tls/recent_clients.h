@@ -10,15 +10,17 @@
 
 namespace gavel::daemon {
 
-// The clients that a next step would cut off: who has lately spoken plain, and whose certificates
-// came from which CA. Pure.
-class RecentCallers {
+// Remembers which clients have recently used plaintext, and which CA issued the certificates of the
+// others. This shows who would be disconnected by the next step of a migration. It is pure, and
+// owned by TlsManager.
+class RecentClients {
 public:
     using Time = std::chrono::steady_clock::time_point;
-    static constexpr std::chrono::minutes memory{10};
-    static constexpr std::size_t names_max = 16;  // For each CA, and of those that speak plain.
+    static constexpr std::chrono::minutes retention{10};
+    // The limit applies to each CA, and to plaintext clients.
+    static constexpr std::size_t names_max = 16;
 
-    void note(const api::Caller& caller, Time now) {
+    void record(const api::TlsClient& caller, Time now) {
         auto& names = seen_[caller.authority];
         names[caller.name] = now;
         if (names.size() > names_max) {
@@ -26,10 +28,10 @@ public:
         }
     }
 
-    // `authority` as in api::Caller.
-    std::vector<std::string> of(const std::string& authority, Time now) {
+    // `authority` has the meaning of the field that record() receives: it is empty for plaintext.
+    std::vector<std::string> names_of(const std::string& authority, Time now) {
         for (auto& [each, names] : seen_) {
-            std::erase_if(names, [&](const auto& one) { return now - one.second >= memory; });
+            std::erase_if(names, [&](const auto& one) { return now - one.second >= retention; });
         }
         std::erase_if(seen_, [](const auto& one) { return one.second.empty(); });
         std::vector<std::string> found;

@@ -1,0 +1,59 @@
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <optional>
+#include <string>
+
+#include "base/address.h"
+#include "base/result.h"
+#include "persistence/survivor.h"
+#include "statemachine/machine.h"
+
+namespace gavel::daemon {
+
+// The contents of one data directory that `gaveld recover` inspects. The directory stays locked
+// against members for as long as this object exists.
+struct Witness {
+    std::filesystem::path folder{};
+    std::string trouble{};  // This says why the directory cannot be opened, or is empty.
+    bool is_too_new{};      // A newer version has written it, so it may have the latest data.
+    bool is_in_use{};       // A running gaveld has it open.
+    std::optional<persistence::Survivor> survivor{};
+    persistence::Identity identity{};
+
+    std::string log_trouble{};  // This says why the log cannot be read, or is empty.
+    persistence::Survivor::Log log{};
+
+    std::string state_trouble{};  // This says why the state cannot be read, or is empty.
+    statemachine::Globals globals{};
+    std::uint64_t hash{};  // This is the hash of the state.
+
+    // This says how the other directories show that the member had more data, or is empty.
+    std::string contradiction{};
+    bool is_set_aside{};  // The directory is contradicted, and a recovery does not use it.
+
+    bool has_log() const { return trouble.empty() && log_trouble.empty(); }
+    // Returns whether a recovery may start from the state: it is readable and has not diverged.
+    bool has_state() const;
+    // Returns whether the log has an entry, possibly corrupt, for all that the member has accepted.
+    bool tells_all() const { return has_log() && !log.marks.set_back && contradiction.empty(); }
+    // Returns whether gaveld would serve from the directory as the same member.
+    bool can_start() const;
+    paxos::Slot applied() const { return {globals.applied}; }
+    paxos::Slot highest_accepted() const;
+};
+
+// Reads a data directory without changing it. The result records whatever could not be read.
+Witness examine(const std::filesystem::path& folder);
+
+struct LoadedMachine {
+    statemachine::Machine machine;
+    persistence::Survivor::State state{};
+};
+
+// Loads and verifies the state of an open directory. `folder` is used in error messages.
+Result<LoadedMachine, ConfigError> load_machine(const std::filesystem::path& folder,
+                                                const persistence::Survivor& survivor);
+
+}  // namespace gavel::daemon
