@@ -40,7 +40,7 @@ void Connection::begin() {
 }
 
 void Connection::shake_hands() {
-    const auto step = session_->shake_hands();
+    const auto step = session_->handshake();
     if (step.needs != Needs::nothing) return await(step.needs, &Connection::shake_hands);
     step.error ? lose() : begin();
 }

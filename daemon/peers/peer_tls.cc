@@ -6,8 +6,8 @@
 
 namespace gavel::daemon {
 
-std::string RecordedNames::lack_of(const tls::Certificate& certificate) const {
-    const auto is_named = [&](const std::string& host) { return certificate.names_host(host); };
+std::string MemberNames::describe_mismatch(const tls::Certificate& certificate) const {
+    const auto is_named = [&](const std::string& host) { return certificate.matches_host(host); };
     if (name.empty() || certificate.has_name(name) || std::ranges::any_of(hosts, is_named))
         return {};
     return "does not name the member " + name +

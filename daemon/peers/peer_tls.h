@@ -11,19 +11,21 @@ class Keyring;
 
 namespace gavel::daemon {
 
+// This is null if this member does not use TLS.
 struct PeerTls {
-    std::shared_ptr<const tls::Keyring> keyring{};  // Null: this member speaks no TLS.
+    std::shared_ptr<const tls::Keyring> keyring{};
     bool allows_plain = true;
 };
 
-// What a member's certificate has to name, one of them at least.
-struct RecordedNames {
-    std::string name{};  // Empty: the state does not know that member.
-    // The recorded one first, then where this member's operator says that it is.
+// The names of a member. Its certificate must contain at least one of them.
+// This is empty if the state does not know the member.
+struct MemberNames {
+    std::string name{};
+    // The recorded host comes first, followed by those in this member's options.
     std::vector<std::string> hosts{};
 
-    // What the certificate lacks, as the rest of a sentence about it. Empty: nothing.
-    std::string lack_of(const tls::Certificate& certificate) const;
+    // Returns the rest of a sentence about the certificate, or an empty string if it matches.
+    std::string describe_mismatch(const tls::Certificate& certificate) const;
 };
 
 }  // namespace gavel::daemon

@@ -12,7 +12,7 @@ Address Whereabouts::address_of(std::uint64_t serial) {
     return {"10.0." + std::to_string(serial / 250) + '.' + std::to_string(serial % 250 + 1), 7'500};
 }
 
-Whereabouts::Whereabouts(persistence::Identity identity)
+Whereabouts::Whereabouts(core::AddressBook::Self identity)
     : identity_(std::move(identity)), given_{.listen = *parse_address(identity_.peer_address)} {}
 
 void Whereabouts::move_alone(const Address& to, bool advertises) {
@@ -63,7 +63,7 @@ void Whereabouts::start() {
 void Whereabouts::on_hello(Number member, const Address& from) {
     if (!book_) return;
     seen_[member] = from;
-    book_->on_told(member, from);
+    book_->on_advertised(member, from);
     book_->on_reached(member, from);
 }
 
@@ -92,7 +92,7 @@ bool Whereabouts::dials(const Address& address, const statemachine::Globals& glo
         return std::ranges::count(book_->candidates(other.first.number, globals), address) > 0;
     };
     return std::ranges::any_of(others, is_looked_for_there) ||
-           std::ranges::any_of(book_->to_call_on(globals), is_there);
+           std::ranges::any_of(book_->removed_to_notify(globals), is_there);
 }
 
 }  // namespace gavel::simulation

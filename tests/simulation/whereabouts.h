@@ -6,8 +6,7 @@
 #include <string>
 
 #include "base/address.h"
-#include "daemon/peers/address_book.h"
-#include "persistence/identity.h"
+#include "core/membership/address_book.h"
 #include "statemachine/state.h"
 
 namespace gavel::simulation {
@@ -21,7 +20,7 @@ public:
     // No two serial numbers have the same one.
     static Address address_of(std::uint64_t serial);
 
-    explicit Whereabouts(persistence::Identity identity);
+    explicit Whereabouts(core::AddressBook::Self identity);
 
     const std::string& name() const { return identity_.name; }
     const Address& place() const { return given_.listen; }
@@ -49,12 +48,12 @@ public:
     bool dials(const Address& address, const statemachine::Globals& globals) const;
 
 private:
-    persistence::Identity identity_;
-    daemon::GivenAddresses given_;
+    core::AddressBook::Self identity_;
+    core::ConfiguredAddresses given_;
     bool has_moved_ = false;
     std::string kept_;                     // On its disk.
     std::map<Number, Address> kept_seen_;  // What that ought to say, of itself too.
-    std::optional<daemon::AddressBook> book_;
+    std::optional<core::AddressBook> book_;
     std::map<Number, Address> seen_;  // In this run.
     std::set<Number> looked_at_;      // Members, in this run.
     std::set<Number> seen_leaving_;   // Of those, in any run.

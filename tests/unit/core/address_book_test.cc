@@ -2,13 +2,13 @@
 
 #include <gmock/gmock.h>
 
-namespace gavel::daemon {
+namespace gavel::core {
 namespace {
 
 class AddressBookTest : public testing::Test {
 protected:
     static Address on(const char* host) { return {host, 1}; }
-    // Gives the host that the member then tells the others.
+    // Returns the host that the member advertises afterwards.
     std::string restart(ConfiguredAddresses given) {
         book = AddressBook(self, std::move(given), book.text());
         return book.own().host;
@@ -20,31 +20,31 @@ protected:
         book.follow(globals, 1);
     }
 
-    persistence::Identity self{.name = "n1", .member = 1, .peer_address = "a:1"};
+    AddressBook::Self self{.name = "n1", .member = 1, .peer_address = "a:1"};
     statemachine::Globals globals{.epochs = {{.members = {{1, "n1", "a:1"}, {2, "n2", "b:1"}}}},
                                   .next_member = 3};
     AddressBook book{self, {.listen = on("a")}, ""};
 };
 
 TEST_F(AddressBookTest, FollowsTheListenerOnlyIfTheMemberWasDialledThere) {
-    EXPECT_EQ(restart({.listen = on("c"), .founders = {{1, on("a")}}}), "c");
+    EXPECT_EQ(restart({.listen = on("c"), .initial_members = {{1, on("a")}}}), "c");
     EXPECT_EQ(restart({.listen = on("0.0.0.0")}), "c");
     EXPECT_EQ(restart({.listen = on("inner"), .advertise = on("outer")}), "outer");
     EXPECT_EQ(restart({.listen = on("other")}), "outer");
 }
 
-TEST_F(AddressBookTest, PrefersWhatAMemberSaidAndKeepsTheRestToTry) {
+TEST_F(AddressBookTest, PrefersTheAdvertisedAddressAndKeepsTheOthersAsCandidates) {
     book.on_advertised(2, on("told"));
     book.on_reached(2, on("::2"));
 
     restart({.listen = on("a"), .by_name = {{"n2", on("given")}}});
 
-    EXPECT_EQ(book.present(2, globals), on("told"));
+    EXPECT_EQ(book.current_address(2, globals), on("told"));
     EXPECT_THAT(book.candidates(2, globals),
                 testing::ElementsAre(on("::2"), on("told"), on("given"), on("b")));
 }
 
-TEST_F(AddressBookTest, CallsOnARemovedMemberForAWeek) {
+TEST_F(AddressBookTest, NotifiesARemovedMemberForAWeek) {
     remove_the_second();
     restart({.listen = on("a")});
 
@@ -54,7 +54,7 @@ TEST_F(AddressBookTest, CallsOnARemovedMemberForAWeek) {
     EXPECT_TRUE(book.removed_to_notify(globals).empty());
 }
 
-TEST_F(AddressBookTest, CallsForAWeekOnARemovedMemberThatOnlyTheStateKnows) {
+TEST_F(AddressBookTest, NotifiesForAWeekARemovedMemberThatOnlyTheStateKnows) {
     globals.next_member = 5;
     globals.elapsed = 2 + AddressBook::notify_removed_ms;
     globals.removed = {{.id = 3, .peer_address = "c:1", .left_at = 1},
@@ -71,7 +71,7 @@ TEST_F(AddressBookTest, CallsForAWeekOnARemovedMemberThatOnlyTheStateKnows) {
     EXPECT_TRUE(next_run.removed_to_notify(globals).empty());
 }
 
-TEST_F(AddressBookTest, CallsOnNobodyWhoKnowsOfItsRemoval) {
+TEST_F(AddressBookTest, DoesNotNotifyAMemberThatKnowsOfItsRemoval) {
     remove_the_second();
 
     book.on_removal_acknowledged(2);
@@ -82,11 +82,11 @@ TEST_F(AddressBookTest, CallsOnNobodyWhoKnowsOfItsRemoval) {
 
 TEST_F(AddressBookTest, TakesFromListsOnlyWhatHasChanged) {
     ConfiguredAddresses given{
-        .listen = on("0.0.0.0"), .by_name = {{"n1", on("c")}}, .founders = {{1, on("a")}}};
+        .listen = on("0.0.0.0"), .by_name = {{"n1", on("c")}}, .initial_members = {{1, on("a")}}};
     EXPECT_EQ(restart(given), "c");
     given.by_name.clear();
     EXPECT_EQ(restart(given), "c");
-    given.listen = given.founders[1] = on("d");
+    given.listen = given.initial_members[1] = on("d");
     EXPECT_EQ(restart(given), "d");
     given.listen = on("e");
     EXPECT_EQ(restart(given), "e");
@@ -108,7 +108,7 @@ TEST_F(AddressBookTest, OutlastsAStartOnLoopback) {
     EXPECT_EQ(restart({.listen = on("c")}), "c");
 }
 
-TEST_F(AddressBookTest, CallsOnNoFounderThatLeftBeforeThisMemberJoined) {
+TEST_F(AddressBookTest, DoesNotNotifyAnInitialMemberThatLeftBeforeThisMemberJoined) {
     self = {.name = "n3", .member = 3, .peer_address = "c:1"};
     book = AddressBook(self, {.listen = on("c")}, "");
     book.follow(globals, 1);
@@ -121,7 +121,7 @@ TEST_F(AddressBookTest, CallsOnNoFounderThatLeftBeforeThisMemberJoined) {
     EXPECT_TRUE(book.removed_to_notify(globals).empty());
 }
 
-TEST_F(AddressBookTest, CallsOnWhoLeftBeforeItsFirstStateThoughItWasRestarted) {
+TEST_F(AddressBookTest, NotifiesAContactThatLeftBeforeTheFirstStateDespiteARestart) {
     self = {.name = "n3", .member = 3, .peer_address = "c:1", .contacts = "1=a:1,2=b:1"};
     book = AddressBook(self, {.listen = on("c")}, "");
     book.follow(globals, 1);
@@ -143,12 +143,12 @@ TEST_F(AddressBookTest, PrefersTheRecordOfAnUnclaimedMemberToItsContact) {
     self.contacts = "2=typo:1";
     restart({.listen = on("a")});
     globals.claimable_from = 2;
-    EXPECT_EQ(book.present(2, globals), on("b"));
+    EXPECT_EQ(book.current_address(2, globals), on("b"));
     globals.epochs[0].members[1].incarnation = 9;
-    EXPECT_EQ(book.present(2, globals), on("typo"));
+    EXPECT_EQ(book.current_address(2, globals), on("typo"));
 }
 
-TEST_F(AddressBookTest, CallsAtTheRecordedAddressOfARemovedMemberWhateverTheClockSays) {
+TEST_F(AddressBookTest, DialsTheRecordedAddressOfARemovedMemberWhateverTheClockSays) {
     remove_the_second();
     globals.removed[0].peer_address = "new:1";
 
@@ -162,4 +162,4 @@ TEST_F(AddressBookTest, CallsAtTheRecordedAddressOfARemovedMemberWhateverTheCloc
 }
 
 }  // namespace
-}  // namespace gavel::daemon
+}  // namespace gavel::core

@@ -6,10 +6,10 @@
 #include <filesystem>
 #include <fstream>
 
-#include "daemon/bootstrap.h"
-#include "daemon/config_template.h"
-#include "daemon/options.h"
-#include "daemon/settings.h"
+#include "daemon/config/config_template.h"
+#include "daemon/config/parse_options.h"
+#include "daemon/config/settings.h"
+#include "daemon/startup/bootstrap.h"
 
 namespace gavel::daemon {
 namespace {
@@ -44,12 +44,13 @@ TEST(HostName, GivesNameAndAddressToAHostThatJoinsWithTheFoundersFile) {
     EXPECT_EQ(*own_peer_address(options), (Address{"H4.lan", 7500}));
 }
 
-TEST(GivenAddresses, GoByTheNamesOfThoseWhoFoundedTheCluster) {
+TEST(ConfiguredAddresses, GoByTheNamesOfThoseWhoFoundedTheCluster) {
     const Options options = on_host("d", "a=a:1,b=b:1,c=c:1,d=d:1");
 
     const auto given = given_addresses(options, {.member = 3, .initial_cluster = "b=old:1,x=x:1"});
 
-    EXPECT_EQ(given.founders, (std::map<statemachine::MemberNumber, Address>{{1, {"b", 1}}}));
+    EXPECT_EQ(given.initial_members,
+              (std::map<statemachine::MemberNumber, Address>{{1, {"b", 1}}}));
 }
 
 TEST(ClientAddress, HasNoWildcard) {

@@ -1,4 +1,4 @@
-#include "daemon/options.h"
+#include "daemon/config/parse_options.h"
 
 #include <gmock/gmock.h>
 #include <unistd.h>
@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "daemon/settings.h"
+#include "daemon/config/settings.h"
 #include "persistence/folder.h"
 
 namespace gavel::daemon {

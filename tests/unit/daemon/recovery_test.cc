@@ -1,5 +1,5 @@
 #include "daemon/recover/recovery.h"
-#include "daemon/options.h"
+#include "daemon/config/parse_options.h"
 #include "daemon/recover/next_steps.h"
 
 #include <gmock/gmock.h>
@@ -11,15 +11,15 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
-#include "core/membership/founding.h"
-#include "daemon/bootstrap.h"
+#include "core/membership/bootstrap.h"
 #include "daemon/node/clock.h"
+#include "daemon/recover/directory_consistency.h"
 #include "daemon/recover/reachability.h"
 #include "daemon/recover/recover.h"
 #include "daemon/recover/recover_report.h"
-#include "daemon/recover/testimony.h"
-#include "persistence/log/log_store.h"
+#include "daemon/startup/bootstrap.h"
 #include "persistence/lmdb/owner.h"
+#include "persistence/log/log_store.h"
 #include "persistence/state/state_store.h"
 #include "proto/codec.h"
 #include "tests/unit/persistence/remember.h"
@@ -120,7 +120,7 @@ protected:
     static std::vector<Witness> look(const std::vector<fs::path>& folders) {
         std::vector<Witness> witnesses;
         for (const auto& folder : folders) witnesses.push_back(examine(folder));
-        cross_examine(witnesses);
+        check_consistency(witnesses);
         return witnesses;
     }
     static Recovery recovered(std::span<const Witness> witnesses) {
@@ -363,14 +363,15 @@ TEST_F(RecoveryTest, OffersACopyWithoutTheDirectoryThatExposesIt) {
     remember(log_of({.member = 2}), 1, {.incarnation = 101, .boot = 2, .run = run});
     const auto given = look({one, copy, two});
 
-    const auto choices = dispute_among(given).value().choices;
+    const auto choices = find_directory_conflict(given).value().choices;
 
     ASSERT_EQ(choices.size(), 2U);
     EXPECT_THAT(choices[0].directories, ElementsAre(&given[0], &given[2]));
     EXPECT_THAT(choices[1].directories, ElementsAre(&given[1]));
     fs::copy(copy, scratch.path() / "again", fs::copy_options::recursive);
     const auto copies = look({copy, scratch.path() / "again", two});
-    EXPECT_THAT(dispute_among(copies).value().choices.at(0).directories, ElementsAre(&copies[2]));
+    EXPECT_THAT(find_directory_conflict(copies).value().choices.at(0).directories,
+                ElementsAre(&copies[2]));
 }
 
 TEST_F(RecoveryTest, OffersTogetherOnlyWhatProvesToBeOneHistory) {
@@ -383,7 +384,7 @@ TEST_F(RecoveryTest, OffersTogetherOnlyWhatProvesToBeOneHistory) {
     remember(log_of({.member = 2}), 1, {.incarnation = 101, .boot = 1, .run = 7});
     const auto given = look({copy, sound, partner, lagging});
 
-    const auto choices = dispute_among(given).value().choices;
+    const auto choices = find_directory_conflict(given).value().choices;
 
     ASSERT_EQ(choices.size(), 3U);
     EXPECT_THAT(choices[0].directories, ElementsAre(&given[1], &given[3]));
@@ -880,8 +881,8 @@ TEST(RecoverReport, GivesValidStartCommandsWithAndWithoutTls) {
     for (const char* peer : {"10.0.0.1:7500", "127.0.0.1:7400"}) {
         for (const Access access :
              {Access::off, Access::unrestricted, Access::restricted, Access::reset}) {
-            const auto started =
-                started_with(how_to_start("/new", {.name = "n1", .peer_address = peer}, access));
+            const auto started = started_with(
+                start_instructions("/new", {.name = "n1", .peer_address = peer}, access));
 
             ASSERT_EQ(started.size(), 2U);
             EXPECT_EQ(started[0].tls.clients.mode(), api::TlsMode::require);
@@ -898,14 +899,14 @@ TEST(RecoverReport, GivesValidStartCommandsWithAndWithoutTls) {
 }
 
 TEST(RecoverReport, SuggestsTheAccessOptionOnlyIfAccessControlWasEnabled) {
-    EXPECT_THAT(how_to_create("c", *statemachine::closed_book()),
+    EXPECT_THAT(create_instructions("c", *statemachine::closed_book()),
                 HasSubstr("--accept-loss c --access keep\n"));
-    EXPECT_THAT(how_to_create("c", {}), testing::EndsWith("--accept-loss c\n"));
+    EXPECT_THAT(create_instructions("c", {}), testing::EndsWith("--accept-loss c\n"));
 }
 
 TEST(RecoverReport, QuotesPathsForTheShell) {
-    EXPECT_EQ(shell_word("/srv/n-1"), "/srv/n-1");
-    EXPECT_EQ(shell_word("ann's $data"), R"('ann'\''s $data')");
+    EXPECT_EQ(shell_quote("/srv/n-1"), "/srv/n-1");
+    EXPECT_EQ(shell_quote("ann's $data"), R"('ann'\''s $data')");
 }
 
 TEST(RecoverOptionsTest, AreRefusedInOneLine) {
