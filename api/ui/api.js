@@ -1,13 +1,13 @@
-// Requests to the member that serves the page. Addresses are relative, so a proxy may put it under a path.
+// This module sends requests to the member that serves the UI. URLs are relative, so a proxy may add a path prefix.
 
-import {escaped, queryOf} from './places.js';
+import {encodePath, queryOf} from './places.js';
 import {sequencer} from './sequencer.js';
-import {sentence} from './words.js';
+import {toSentence} from './words.js';
 
 /** @typedef {Record<string, string | number | boolean | undefined>} Parameters */
 
 const readMs = 8000;
-export const writeMs = 15000;  // A member gives up after ten seconds.
+export const writeMs = 15000;  // A member times out after ten seconds.
 
 export class Problem extends Error {
     /** @param {{status?: number, code?: string, detail?: string, title?: string, violations?: {pointer: string, reason: string}[], revision?: number, retained_ms?: number}} body */
@@ -20,11 +20,11 @@ export class Problem extends Error {
         this.retainedMs = retainedMs;
     }
 
-    // A refusal begins with the identity's name, whose case counts.
-    get inWords() { return this.code === 'forbidden' ? `${this.message}.` : sentence(this.message); }
+    // A denial starts with the identity's name, which is case-sensitive.
+    get description() { return this.code === 'forbidden' ? `${this.message}.` : toSentence(this.message); }
 
-    // The same request may have another end.
-    get mayPass() { return this.status === 0 || this.status === 429 || this.status >= 500; }
+    // A retry of the same request may succeed.
+    get isRetryable() { return this.status === 0 || this.status === 429 || this.status >= 500; }
 }
 
 /** @param {unknown} error */
@@ -33,103 +33,103 @@ export function asProblem(error) {
     throw error;
 }
 
-/** For `catch`: these statuses are an answer, too. @param {number[]} statuses */
+/** Returns a `catch` handler that turns these statuses into null. @param {number[]} statuses */
 export const orNull = (...statuses) => (/** @type {unknown} */ error) => {
     if (statuses.includes(asProblem(error).status)) return null;
     throw error;
 };
 
 /**
- * A browser may refuse to store anything. The value then lasts as long as the page.
+ * A browser may block storage. The value then lasts until the page is closed.
  * @param {() => Storage} storage @param {string} key
  */
-function kept(storage, key) {
+function storedValue(storage, key) {
     let value = '';
     try {
         value = storage().getItem(key) ?? '';
-    } catch { /* See above. */ }
+    } catch { /* The value stays in memory. */ }
     return {
         get: () => value,
-        /** @param {string} wanted */
-        set(wanted) {
-            value = wanted;
+        /** @param {string} newValue */
+        set(newValue) {
+            value = newValue;
             try {
-                storage().setItem(key, wanted);
-            } catch { /* See above. */ }
+                storage().setItem(key, newValue);
+            } catch { /* The value stays in memory. */ }
         },
     };
 }
-export const token = kept(() => sessionStorage, 'gavel-token');
-export const author = kept(() => localStorage, 'gavel-author');
+export const token = storedValue(() => sessionStorage, 'gavel-token');
+export const author = storedValue(() => localStorage, 'gavel-author');
 
 /** @param {string} resource @param {string} name */
 export function pathOf(resource, name) {
-    // The browser would resolve them, and ask for something else.
+    // The browser would resolve these segments and request a different resource.
     if (name.split('/').some((part) => part === '.' || part === '..')) {
         throw new Problem({status: 400, code: 'bad-name', detail: 'a name must not contain a . or .. segment'});
     }
-    return `${resource}/${escaped(name)}`;
+    return `${resource}/${encodePath(name)}`;
 }
 
-const unanswered = () => { throw new Problem({}); };
+const throwNoResponse = () => { throw new Problem({}); };
 
 /**
- * Gives a success, and throws a Problem for anything else.
- * @param {string} path @param {Parameters} parameters @param {RequestInit & {headers?: Record<string, string>}} request
+ * Returns a successful response, and throws a Problem otherwise.
+ * @param {string} path @param {Parameters} parameters @param {RequestInit & {headers?: Record<string, string>}} init
  */
-export async function ask(path, parameters, request) {
-    const headers = {...request.headers, ...token.get() && {Authorization: `Bearer ${token.get()}`}};
+export async function request(path, parameters, init) {
+    const headers = {...init.headers, ...token.get() && {Authorization: `Bearer ${token.get()}`}};
     const query = queryOf(parameters);
-    const answer = await fetch(`v1/${path}${query && '?'}${query}`,
-        {...request, headers, cache: 'no-store', redirect: 'error'}).catch(unanswered);
-    const revision = Number(answer.headers.get('Gavel-Revision')) || 0;
+    const response = await fetch(`v1/${path}${query && '?'}${query}`,
+        {...init, headers, cache: 'no-store', redirect: 'error'}).catch(throwNoResponse);
+    const revision = Number(response.headers.get('Gavel-Revision')) || 0;
     sequencer.observe(revision);
-    if (answer.ok) return answer;
-    // What is no problem of the API comes from a proxy.
-    const told = await answer.json().catch(() => ({detail: `the server returned HTTP ${answer.status}`}));
-    throw new Problem({...told, status: answer.status, revision});
+    if (response.ok) return response;
+    // An error that is not a problem document comes from a proxy.
+    const problem = await response.json().catch(() => ({detail: `the server returned HTTP ${response.status}`}));
+    throw new Problem({...problem, status: response.status, revision});
 }
 
 /**
- * Every read is of this member's own state: the pulse tells of that state, and it needs no leader.
+ * All reads are stale reads, because the pulse reports this member's local state and such reads need no leader.
  * @param {string} path @param {Parameters} [parameters]
  */
-const look = (path, parameters) => ask(path, {...parameters, consistency: 'stale'}, {signal: AbortSignal.timeout(readMs)});
+const staleRead = (path, parameters) => request(path, {...parameters, consistency: 'stale'}, {signal: AbortSignal.timeout(readMs)});
 
 /** @param {string} path @param {Parameters} [parameters] @returns {Promise<any>} */
-export const get = async (path, parameters) => (await look(path, parameters)).json().catch(unanswered);
+export const get = async (path, parameters) => (await staleRead(path, parameters)).json().catch(throwNoResponse);
 
 /** @param {string} path @param {Parameters} parameters */
 export async function getBytes(path, parameters) {
-    const answer = await look(path, parameters);
-    return {headers: answer.headers, bytes: new Uint8Array(await answer.arrayBuffer().catch(unanswered))};
+    const response = await staleRead(path, parameters);
+    return {headers: response.headers, bytes: new Uint8Array(await response.arrayBuffer().catch(throwNoResponse))};
 }
 
 /** @type {Set<string>} */
 const forbidden = new Set();
-export const forgetRefusals = () => forbidden.clear();
+export const clearForbidden = () => forbidden.clear();
 
 /**
- * Null: the caller may not. It is not asked again, for each refusal goes into the audit.
+ * Returns null if the request is forbidden. It is not repeated, because each denial is written to the audit log.
  * @param {string} path @param {Parameters} [parameters]
  */
 export async function getIfAllowed(path, parameters = {}) {
     const target = `${path}?${queryOf(parameters)}`;
-    const got = forbidden.has(target) ? null : await get(path, parameters).catch(orNull(403));
-    if (got === null) forbidden.add(target);
-    return got;
+    const result = forbidden.has(target) ? null : await get(path, parameters).catch(orNull(403));
+    if (result === null) forbidden.add(target);
+    return result;
 }
 
 /** @param {string} method @param {string} path @param {Parameters} parameters @param {Record<string, string>} headers @param {BodyInit} [body] @returns {Promise<any>} */
 export async function send(method, path, parameters, headers, body) {
-    return (await ask(path, parameters, {method, headers, body, signal: AbortSignal.timeout(writeMs)})).json().catch(unanswered);
+    return (await request(path, parameters, {method, headers, body, signal: AbortSignal.timeout(writeMs)})).json().catch(throwNoResponse);
 }
 
-/** Header fields carry UTF-8, and browsers want a character for each byte. @param {string} text */
-export const field = (text) => String.fromCharCode(...new TextEncoder().encode(text));
+/** Headers carry UTF-8, but browsers expect one character for each byte. @param {string} text */
+export const encodeHeader = (text) => String.fromCharCode(...new TextEncoder().encode(text));
 
 /** @param {string | null} text */
-export const unfield = (text) => new TextDecoder().decode(Uint8Array.from(text ?? '', (each) => each.charCodeAt(0)));
+export const decodeHeader = (text) => new TextDecoder().decode(Uint8Array.from(text ?? '', (each) => each.charCodeAt(0)));
 
 /** @param {string} reason */
-export const noteFields = (reason) => ({'Gavel-Author': field(author.get()), 'Gavel-Reason': field(reason)});
+export const authorHeaders = (reason) => ({'Gavel-Author': encodeHeader(author.get()), 'Gavel-Reason': encodeHeader(reason)});

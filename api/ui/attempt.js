@@ -1,4 +1,4 @@
-// One write, however often its button is pressed.
+// An Attempt applies one write at most once, however often its button is pressed.
 
 import {asProblem, token, writeMs} from './api.js';
 import {h} from './dom.js';
@@ -11,49 +11,49 @@ import {sequencer} from './sequencer.js';
 const expired = 'idempotency-key-expired';
 
 export class Attempt {
-    /** @type {Key | null} Null while no write is open. */
+    /** @type {Key | null} This is null while no write is in progress. */
     key = null;
     isBusy = false;
-    // An answer did not come. From then on only the same request may be sent, until one tells its end.
-    isUnsure = false;
-    // Each identity has its own Idempotency-Keys, so no other token learns that end.
+    // The outcome is unknown. Only the same request may be sent until a response settles it.
+    isOutcomeUnknown = false;
+    // Idempotency keys belong to one identity, so a different token cannot learn the outcome.
     firstToken = '';
     /** @type {Problem | null} */
     problem = null;
 
-    get isFixed() { return this.isBusy || this.isUnsure; }
+    get isLocked() { return this.isBusy || this.isOutcomeUnknown; }
 
-    get mayBeWritten() { return this.isUnsure || this.problem?.code === expired; }
+    get mayBeWritten() { return this.isOutcomeUnknown || this.problem?.code === expired; }
 
     /**
-     * Null: it is not known to be done, and `explanation` says why.
-     * @template T @param {(fields: Record<string, string>) => Promise<T>} write
+     * Returns null unless the write is known to have succeeded. `explanation` then gives the reason.
+     * @template T @param {(headers: Record<string, string>) => Promise<T>} write
      */
     async run(write) {
         this.isBusy = true;
-        if (!this.isUnsure) this.firstToken = token.get();
+        if (!this.isOutcomeUnknown) this.firstToken = token.get();
         this.problem = null;
         try {
             const result = await this.send(write);
-            this.isUnsure = false;
+            this.isOutcomeUnknown = false;
             return result;
         } catch (error) {
-            const {status, code, mayPass} = this.problem = asProblem(error);
-            const isUnknown = code === 'no-answer' ? mayPass : status === 500 || status === 504;
-            const tellsNothing = mayPass || status === 401 || status === 403 || code === 'no-answer' || this.firstToken !== token.get();
+            const {status, code, isRetryable} = this.problem = asProblem(error);
+            const isUnknown = code === 'no-answer' ? isRetryable : status === 500 || status === 504;
+            const isInconclusive = isRetryable || status === 401 || status === 403 || code === 'no-answer' || this.firstToken !== token.get();
             // No repeat of an expired key can succeed, so the next press starts a new write.
-            this.isUnsure = code !== expired && (isUnknown || (this.isUnsure && tellsNothing));
+            this.isOutcomeUnknown = code !== expired && (isUnknown || (this.isOutcomeUnknown && isInconclusive));
             return null;
         } finally {
             this.isBusy = false;
-            if (this.key && !this.isUnsure) {
+            if (this.key && !this.isOutcomeUnknown) {
                 sequencer.close(this.key);
                 this.key = null;
             }
         }
     }
 
-    /** @template T @param {(fields: Record<string, string>) => Promise<T>} write */
+    /** @template T @param {(headers: Record<string, string>) => Promise<T>} write */
     async send(write) {
         const end = performance.now() + writeMs;
         for (;;) {
@@ -72,18 +72,18 @@ export class Attempt {
     explanation() {
         const problem = this.problem;
         if (!problem) return null;
-        if (this.isUnsure && this.firstToken !== token.get()) return h('p', null, 'The change may have been applied with the previous access token. Check the current state.');
+        if (this.isOutcomeUnknown && this.firstToken !== token.get()) return h('p', null, 'The change may have been applied with the previous access token. Check the current state.');
         if (problem.code === expired) return h('p', null, 'The change may have been applied, but the cluster no longer has its result. Check the current state.');
-        if (this.isUnsure) return h('p', null, 'No response was received, so the change may have been applied. It is safe to retry: it is applied at most once.');
+        if (this.isOutcomeUnknown) return h('p', null, 'No response was received, so the change may have been applied. It is safe to retry: it is applied at most once.');
         /** @type {Record<string, string>} */
-        const own = {'no-leader': noLeader, 'precondition-failed': 'Another client made a conflicting change.'};
-        const why = own[problem.code] ?? problem.inWords;
-        return [h('p', null, `The change was not applied. ${why}`), problem.violations.length > 0 && h('ul', null,
+        const messages = {'no-leader': noLeader, 'precondition-failed': 'Another client made a conflicting change.'};
+        const message = messages[problem.code] ?? problem.description;
+        return [h('p', null, `The change was not applied. ${message}`), problem.violations.length > 0 && h('ul', null,
             problem.violations.map((each) => h('li', null, h('code', null, each.pointer || 'The value'), ` ${each.reason}`)))];
     }
 }
 
-/** The second click of a double one may meet a button that has just come. @param {MouseEvent} event */
+/** The second click of a double click may hit a button that has just appeared. @param {MouseEvent} event */
 export function ignoreDoubleClick(event) {
     if (event.detail > 1) event.preventDefault();
 }

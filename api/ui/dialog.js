@@ -1,64 +1,64 @@
-// One form for every dangerous act: what it will do, why, the same as a command, and a button that names it.
+// This dialog confirms every dangerous action. It shows the effects, a reason field, the equivalent command and a named button.
 
 import {Attempt, ignoreDoubleClick} from './attempt.js';
-import {byId, h, show} from './dom.js';
-import {command, noteInputs} from './parts.js';
-import {whyNoWrites} from './pulse.js';
-import {done, focusHeading, redraw} from './signals.js';
+import {byId, h, patchChildren} from './dom.js';
+import {command, reasonInputs} from './parts.js';
+import {writeBlocker} from './pulse.js';
+import {focusHeading, redraw, reportOutcome} from './signals.js';
 
 /** @import {Child} from './shapes.js' */
 
 /**
- * The form stays as it was opened. `outdated` says why it is not true any more, by the view's latest
- * data, or is empty. `carryOut` gives the words for its success.
+ * The dialog's content does not change while it is open. `outdated` returns why the view's latest data
+ * contradicts it, or an empty string. `execute` returns the success message.
  * @typedef {{title: string, effects: Child[], needsReason?: boolean, button: string,
- *     same: (reason: string) => string[], outdated: (data: any) => string,
- *     carryOut: (reason: string, fields: Record<string, string>) => Promise<Child>}} Act
+ *     commandFor: (reason: string) => string[], outdated: (data: any) => string,
+ *     execute: (reason: string, headers: Record<string, string>) => Promise<Child>}} Action
  */
 
 const dialog = /** @type {HTMLDialogElement} */ (byId('dialog'));
 
-/** @type {{act: Act, reason: string, attempt: Attempt} | null} */
+/** @type {{action: Action, reason: string, attempt: Attempt} | null} */
 let form = null;
 
 async function submit() {
     if (!form || form.attempt.isBusy) return;
-    const mine = form;
-    const running = mine.attempt.run((fields) => mine.act.carryOut(mine.reason, fields));
+    const submitted = form;
+    const running = submitted.attempt.run((headers) => submitted.action.execute(submitted.reason, headers));
     redraw();
-    const words = await running;
-    if (words && form === mine) dialog.close();
-    if (words) done(words);
-    else if (form !== mine) done([mine.act.title, ' ', mine.attempt.mayBeWritten ? 'No response was received, so the change may have been applied.' : 'The change was not applied.']);
+    const message = await running;
+    if (message && form === submitted) dialog.close();
+    if (message) reportOutcome(message);
+    else if (form !== submitted) reportOutcome([submitted.action.title, ' ', submitted.attempt.mayBeWritten ? 'No response was received, so the change may have been applied.' : 'The change was not applied.']);
     else redraw();
 }
 
 /** @param {unknown} data */
 export function drawDialog(data) {
     if (!form) return;
-    const {act, attempt, reason} = form;
-    // Whoever does not know the end of his own act must be able to ask again, though things have changed.
-    const hindrance = attempt.isBusy ? '' : whyNoWrites() || (attempt.isUnsure ? '' : data ? act.outdated(data) : 'The current state could not be loaded.');
+    const {action, attempt, reason} = form;
+    // A user whose action has an unknown outcome must be able to retry, even if the state has changed.
+    const blocker = attempt.isBusy ? '' : writeBlocker() || (attempt.isOutcomeUnknown ? '' : data ? action.outdated(data) : 'The current state could not be loaded.');
     const onsubmit = (/** @type {Event} */ event) => {
         event.preventDefault();
         submit();
     };
-    show(dialog, h('form', {onsubmit},
-        h('h2', {id: 'dialog-title'}, act.title),
-        h('ul', {class: 'effects'}, act.effects.filter(Boolean).map((each) => h('li', null, each instanceof Node ? each.cloneNode(true) : each))),
-        noteInputs(form, Boolean(act.needsReason), attempt.isFixed),
-        h('div', {class: 'same'}, h('span', {class: 'quiet'}, 'Equivalent command'), command(act.same(reason))),
+    patchChildren(dialog, h('form', {onsubmit},
+        h('h2', {id: 'dialog-title'}, action.title),
+        h('ul', {class: 'effects'}, action.effects.filter(Boolean).map((each) => h('li', null, each instanceof Node ? each.cloneNode(true) : each))),
+        reasonInputs(form, Boolean(action.needsReason), attempt.isLocked),
+        h('div', {class: 'same'}, h('span', {class: 'quiet'}, 'Equivalent command'), command(action.commandFor(reason))),
         h('p', {class: 'acts'},
-            h('button', {type: 'button', onclick: () => dialog.close()}, attempt.isFixed ? 'Close' : 'Cancel'),
-            h('button', {class: 'danger', disabled: Boolean(hindrance), 'aria-busy': attempt.isBusy && 'true', onclick: ignoreDoubleClick}, act.button)),
-        h('div', {class: 'error', role: 'alert'}, attempt.explanation(), hindrance && h('p', null, hindrance))));
+            h('button', {type: 'button', onclick: () => dialog.close()}, attempt.isLocked ? 'Close' : 'Cancel'),
+            h('button', {class: 'danger', disabled: Boolean(blocker), 'aria-busy': attempt.isBusy && 'true', onclick: ignoreDoubleClick}, action.button)),
+        h('div', {class: 'error', role: 'alert'}, attempt.explanation(), blocker && h('p', null, blocker))));
 }
 
-/** @param {Act} act */
-export function confirm(act) {
-    // Each drawing takes the nodes that it is given, so those that stay are copied.
-    const effects = act.effects.map((each) => each && h('div', null, each));
-    form = {act: {...act, effects}, reason: '', attempt: new Attempt()};
+/** @param {Action} action */
+export function confirmAction(action) {
+    // Each render consumes its nodes, so the effects are wrapped in nodes that can be cloned.
+    const effects = action.effects.map((each) => each && h('div', null, each));
+    form = {action: {...action, effects}, reason: '', attempt: new Attempt()};
     dialog.replaceChildren();
     redraw();
     dialog.showModal();

@@ -1,58 +1,58 @@
-// What differs between two texts: signs, words for those who listen, and colours that everybody tells apart.
+// This module renders a diff with signs, labels for screen readers and colours that suit colour-blind users.
 
 import {h} from './dom.js';
-import {compare, sameEnds} from './lines.js';
+import {commonAffixes, compare} from './lines.js';
 
 /** @import {Line} from './lines.js' */
 
-const around = 3;
+const contextLines = 3;
 
-/** Where as many lines went as came after them, one stands for the other. @param {Line[]} lines */
+/** Pairs removed lines with the added lines that follow, if their numbers are equal. @param {Line[]} lines */
 function pairUp(lines) {
     /** @type {Map<number, string>} */
     const pairs = new Map();
     for (let i = 0; i < lines.length;) {
-        let was = i;
-        while (lines[was]?.[0] === '-') was++;
-        let becomes = was;
-        while (lines[becomes]?.[0] === '+') becomes++;
-        for (let k = i; k < was && becomes - was === was - i; k++) pairs.set(k, lines[k + was - i][1]).set(k + was - i, lines[k][1]);
-        i = Math.max(becomes, i + 1);
+        let removedEnd = i;
+        while (lines[removedEnd]?.[0] === '-') removedEnd++;
+        let addedEnd = removedEnd;
+        while (lines[addedEnd]?.[0] === '+') addedEnd++;
+        for (let k = i; k < removedEnd && addedEnd - removedEnd === removedEnd - i; k++) pairs.set(k, lines[k + removedEnd - i][1]).set(k + removedEnd - i, lines[k][1]);
+        i = Math.max(addedEnd, i + 1);
     }
     return pairs;
 }
 
 /** @param {string} text @param {string | undefined} other */
-function marked(text, other) {
+function highlight(text, other) {
     if (other === undefined) return text;
-    const own = [...text];
-    const [start, end] = sameEnds(own, [...other]);
-    return [own.slice(0, start).join(''), h('mark', null, own.slice(start, own.length - end).join('')), own.slice(own.length - end).join('')];
+    const characters = [...text];
+    const [start, end] = commonAffixes(characters, [...other]);
+    return [characters.slice(0, start).join(''), h('mark', null, characters.slice(start, characters.length - end).join('')), characters.slice(characters.length - end).join('')];
 }
 
 /** @param {string} before @param {string} after */
-function drawn(before, after) {
+function renderDiff(before, after) {
     if (before === after) return h('p', {class: 'quiet'}, 'No differences.');
     // A CR is shown unless all lines of both end with CR LF.
     const end = /(^|[^\r])\n/.test(before) || /(^|[^\r])\n/.test(after) ? '\n' : '\r\n';
     const lines = compare(before.split(end), after.split(end));
     const pairs = pairUp(lines);
-    const isNear = lines.map((_, i) => lines.slice(Math.max(0, i - around), i + around + 1).some(([sign]) => sign !== ' '));
-    /** @param {string} kind @param {string} sign @param {string} word @param {ReturnType<typeof marked>} text */
-    const row = (kind, sign, word, text) => h('span', {class: kind}, h('span', {class: 'sign', 'aria-hidden': 'true'}, sign), h('span', {class: 'unseen'}, word), text, '\n');
+    const isNear = lines.map((_, i) => lines.slice(Math.max(0, i - contextLines), i + contextLines + 1).some(([sign]) => sign !== ' '));
+    /** @param {string} kind @param {string} sign @param {string} label @param {ReturnType<typeof highlight>} text */
+    const row = (kind, sign, label, text) => h('span', {class: kind}, h('span', {class: 'sign', 'aria-hidden': 'true'}, sign), h('span', {class: 'unseen'}, label), text, '\n');
     return h('pre', {class: 'diff', tabindex: 0}, lines.flatMap(([sign, text], i) => {
         if (!isNear[i]) return i === 0 || isNear[i - 1] ? [row('left-out', '…', 'unchanged lines', '')] : [];
         if (sign === ' ') return [row('', ' ', '', text)];
-        return [sign === '-' ? row('was', '−', 'removed: ', marked(text, pairs.get(i))) : row('becomes', '+', 'added: ', marked(text, pairs.get(i)))];
+        return [sign === '-' ? row('was', '−', 'removed: ', highlight(text, pairs.get(i))) : row('becomes', '+', 'added: ', highlight(text, pairs.get(i)))];
     }));
 }
 
 /** @type {{before: string, after: string, node: HTMLElement}[]} */
-let latest = [];
+let cache = [];
 
-/** The page is drawn each second, and a comparison may take long. @param {string} before @param {string} after */
-export function difference(before, after) {
-    const known = latest.find((each) => each.before === before && each.after === after) ?? {before, after, node: drawn(before, after)};
-    latest = [known, ...latest.filter((each) => each !== known)].slice(0, 3);
-    return known.node.cloneNode(true);
+/** The result is cached, because the page renders every second and a comparison may be slow. @param {string} before @param {string} after */
+export function diffView(before, after) {
+    const entry = cache.find((each) => each.before === before && each.after === after) ?? {before, after, node: renderDiff(before, after)};
+    cache = [entry, ...cache.filter((each) => each !== entry)].slice(0, 3);
+    return entry.node.cloneNode(true);
 }

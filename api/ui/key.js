@@ -1,130 +1,130 @@
-// #/config/KEY: the value, its versions, and the way back to one of them.
+// The view at #/config/KEY shows the value and its versions, and offers a rollback.
 
 import {asProblem, get, getIfAllowed, orNull} from './api.js';
-import {confirm} from './dialog.js';
-import {difference} from './difference.js';
+import {confirmAction} from './dialog.js';
+import {diffView} from './difference.js';
 import {h} from './dom.js';
 import {beginDraft, editor} from './editor.js';
 import {keyTitle} from './folder.js';
-import {command, facts, lackOf, link, name, opener, signer, subtitle} from './parts.js';
-import {to} from './places.js';
-import {may} from './pulse.js';
-import {steady} from './steady.js';
-import {isPlain, putValue, readValue, shownValue} from './value.js';
-import {clock, gavel, size} from './words.js';
+import {actionButton, authorLabel, command, definitionList, link, missingPermission, name, subtitle} from './parts.js';
+import {hrefTo} from './places.js';
+import {isAllowed} from './pulse.js';
+import {stableList} from './steady.js';
+import {isEditableText, putValue, readValue, valueView} from './value.js';
+import {formatSize, formatTime, gavelCommand} from './words.js';
 
 /** @import {Version, View} from './shapes.js' */
 /** @import {Value} from './value.js' */
 /**
- * `then` is what the address names: a value, or why there is none.
- * @typedef {{key: string, present: Value | null, then: Value | string | null, schema: string | undefined, mayWrite: boolean,
- *     past: {changes: Version[], next_cursor?: string} | null, deletion: Version | undefined}} OneKey
+ * `selected` is the version that the URL names, or a message that says why it is unavailable.
+ * @typedef {{key: string, current: Value | null, selected: Value | string | null, schema: string | undefined, mayWrite: boolean,
+ *     keyHistory: {changes: Version[], next_cursor?: string} | null, deletion: Version | undefined}} KeyData
  */
 
 /** @param {Value} from @param {Value} into */
-function change(from, into) {
+function valueDiff(from, into) {
     const types = from.type !== into.type && h('p', null, 'The content type changes from ', name(from.type), ' to ', name(into.type), '.');
-    if (isPlain(from) && isPlain(into)) return [types, difference(from.text, into.text)];
-    return [types, h('p', null, `The size changes from ${size(from.bytes.length)} to ${size(into.bytes.length)}. Binary and large values are not compared.`)];
+    if (isEditableText(from) && isEditableText(into)) return [types, diffView(from.text, into.text)];
+    return [types, h('p', null, `The size changes from ${formatSize(from.bytes.length)} to ${formatSize(into.bytes.length)}. Binary and large values are not compared.`)];
 }
 
-/** @param {Value} then @param {OneKey} data */
-function goBack(then, {present, deletion}) {
-    const {key, version, revision} = then;
-    confirm({
+/** @param {Value} selected @param {KeyData} data */
+function confirmRollback(selected, {current, deletion}) {
+    const {key, version, revision} = selected;
+    confirmAction({
         title: `Roll back ${key} to version ${version}?`,
-        effects: [present ? change(present, then) : isPlain(then) && difference('', then.text),
+        effects: [current ? valueDiff(current, selected) : isEditableText(selected) && diffView('', selected.text),
             `The value of version ${version} is saved as a new version. Watchers are notified immediately.`,
-            `Only this key changes, and only if ${present ? 'no other client changes it first' : 'it still does not exist'}.`],
+            `Only this key changes, and only if ${current ? 'no other client changes it first' : 'it still does not exist'}.`],
         button: `Roll back to version ${version}`,
-        same: (reason) => gavel('rollback', key, {to: revision, 'if-as-at': (present ?? deletion)?.revision ?? '', reason}),
-        outdated: (/** @type {OneKey} */ data) => (data.present ?? data.deletion)?.revision === (present ?? deletion)?.revision ? '' : 'The key has changed. Close this dialog and review it again.',
-        async carryOut(reason, fields) {
-            const made = await putValue(then, present, reason || `rollback to version ${version}`, fields);
-            return [name(key), ` was saved as version ${made}, with the value of version ${version}.`];
+        commandFor: (reason) => gavelCommand('rollback', key, {to: revision, 'if-as-at': (current ?? deletion)?.revision ?? '', reason}),
+        outdated: (/** @type {KeyData} */ data) => (data.current ?? data.deletion)?.revision === (current ?? deletion)?.revision ? '' : 'The key has changed. Close this dialog and review it again.',
+        async execute(reason, headers) {
+            const newVersion = await putValue(selected, current, reason || `rollback to version ${version}`, headers);
+            return [name(key), ` was saved as version ${newVersion}, with the value of version ${version}.`];
         },
     });
 }
 
-/** @param {Value} then @param {OneKey} data */
-function oldVersion(then, data) {
-    const {key, present, past, mayWrite} = data;
-    const isOfEarlierLife = present && present.createRevision > then.revision;
-    const isSame = present?.type === then.type && present.bytes.length === then.bytes.length && present.bytes.every((byte, i) => byte === then.bytes[i]);
-    const time = past?.changes.find((each) => each.revision === then.revision)?.time;
+/** @param {Value} selected @param {KeyData} data */
+function oldVersion(selected, data) {
+    const {key, current, keyHistory, mayWrite} = data;
+    const predatesDeletion = current && current.createRevision > selected.revision;
+    const isSame = current?.type === selected.type && current.bytes.length === selected.bytes.length && current.bytes.every((byte, i) => byte === selected.bytes[i]);
+    const time = keyHistory?.changes.find((each) => each.revision === selected.revision)?.time;
     return [
-        h('p', {class: 'notice'}, `This is version ${then.version}${time ? `, saved ${clock(time)}` : ''}${isOfEarlierLife ? ', before the key was deleted' : ''}. `,
-            present ? [`The current version is ${present.version}. `, h('a', {href: to('config', key)}, 'View the current version')] : 'The key has been deleted.'),
-        shownValue(then),
-        h('p', {class: 'acts'}, !mayWrite ? h('span', {class: 'quiet'}, 'Cannot roll back: ', lackOf('write', 'this key'))
-            : then.session || present?.session ? h('span', {class: 'quiet'}, 'Ephemeral keys cannot be rolled back in the web UI.')
-                : isSame ? h('span', {class: 'quiet'}, 'This value is identical to the current one.') : opener(`Roll back to version ${then.version}…`, () => goBack(then, data))),
-        present && h('section', null, subtitle(`Changes since version ${then.version}`), change(then, present)),
+        h('p', {class: 'notice'}, `This is version ${selected.version}${time ? `, saved ${formatTime(time)}` : ''}${predatesDeletion ? ', before the key was deleted' : ''}. `,
+            current ? [`The current version is ${current.version}. `, h('a', {href: hrefTo('config', key)}, 'View the current version')] : 'The key has been deleted.'),
+        valueView(selected),
+        h('p', {class: 'acts'}, !mayWrite ? h('span', {class: 'quiet'}, 'Cannot roll back: ', missingPermission('write', 'this key'))
+            : selected.session || current?.session ? h('span', {class: 'quiet'}, 'Ephemeral keys cannot be rolled back in the web UI.')
+                : isSame ? h('span', {class: 'quiet'}, 'This value is identical to the current one.') : actionButton(`Roll back to version ${selected.version}…`, () => confirmRollback(selected, data))),
+        current && h('section', null, subtitle(`Changes since version ${selected.version}`), valueDiff(selected, current)),
     ];
 }
 
-/** @param {Value} present @param {boolean} mayWrite */
-function presentVersion(present, mayWrite) {
-    const words = (/** @type {import('./shapes.js').Child} */ text) => h('p', {class: 'below'}, text);
-    const byCommand = [words('This value cannot be edited in the web UI. Use the command line:'), command(gavel('put', present.key, {file: 'FILE', 'content-type': present.type, 'if-revision': present.revision}))];
-    return [shownValue(present), !mayWrite ? words(['Read-only: ', lackOf('write', 'this key')])
-        : present.session ? words('This key is ephemeral, and cannot be edited in the web UI.')
-            : isPlain(present) ? h('p', {class: 'acts'}, opener('Edit…', () => beginDraft(present))) : byCommand];
+/** @param {Value} current @param {boolean} mayWrite */
+function currentVersion(current, mayWrite) {
+    const hint = (/** @type {import('./shapes.js').Child} */ text) => h('p', {class: 'below'}, text);
+    const byCommand = [hint('This value cannot be edited in the web UI. Use the command line:'), command(gavelCommand('put', current.key, {file: 'FILE', 'content-type': current.type, 'if-revision': current.revision}))];
+    return [valueView(current), !mayWrite ? hint(['Read-only: ', missingPermission('write', 'this key')])
+        : current.session ? hint('This key is ephemeral, and cannot be edited in the web UI.')
+            : isEditableText(current) ? h('p', {class: 'acts'}, actionButton('Edit…', () => beginDraft(current))) : byCommand];
 }
 
-/** @param {OneKey} data */
+/** @param {KeyData} data */
 function body(data) {
-    const {key, present, then, deletion, mayWrite} = data;
-    const draft = editor(key, present);
-    const isOld = typeof then === 'object' && then && then.revision !== present?.revision;
-    const asItIs = () => present ? presentVersion(present, mayWrite) : deletion ? h('p', {class: 'lead'}, `This key was deleted at ${clock(deletion.time)}. Select a version to see an earlier value.`)
-        : [h('p', {class: 'lead'}, 'This key does not exist, and has no history that you can read. To create it:'), command([...gavel('put', key), 'VALUE'])];
-    // The draft keeps its place, and so its focus, when the version in the address turns old.
-    return [typeof then === 'string' && h('p', {class: 'notice'}, `${then} Showing the current state.`), draft,
-        isOld ? h('div', null, oldVersion(then, data)) : !draft && h('div', null, asItIs())];
+    const {key, current, selected, deletion, mayWrite} = data;
+    const draft = editor(key, current);
+    const isOld = typeof selected === 'object' && selected && selected.revision !== current?.revision;
+    const currentState = () => current ? currentVersion(current, mayWrite) : deletion ? h('p', {class: 'lead'}, `This key was deleted at ${formatTime(deletion.time)}. Select a version to see an earlier value.`)
+        : [h('p', {class: 'lead'}, 'This key does not exist, and has no history that you can read. To create it:'), command([...gavelCommand('put', key), 'VALUE'])];
+    // The draft keeps its position, and thus its focus, when the version in the URL becomes outdated.
+    return [typeof selected === 'string' && h('p', {class: 'notice'}, `${selected} Showing the current state.`), draft,
+        isOld ? h('div', null, oldVersion(selected, data)) : !draft && h('div', null, currentState())];
 }
 
-/** @param {OneKey} data @param {URLSearchParams} query */
-function versions({key, present, then, past}, query) {
-    const shown = (typeof then === 'object' && then ? then : present)?.revision;
-    const {rows, button} = steady('versions', past?.changes ?? [], (each) => String(each.revision), {neverGo: true, growsFreely: true});
+/** @param {KeyData} data @param {URLSearchParams} query */
+function versions({key, current, selected, keyHistory}, query) {
+    const shown = (typeof selected === 'object' && selected ? selected : current)?.revision;
+    const {rows, button} = stableList('versions', keyHistory?.changes ?? [], (each) => String(each.revision), {keepsRows: true, growsFreely: true});
     const cursor = query.get('cursor') ?? undefined;
     return rows.length > 0 && [subtitle('Versions', button), h('ol', {class: 'versions'}, rows.map(({key: revision, item}) => h('li', {'data-key': revision},
-        item.kind === 'delete' ? h('span') : h('a', {href: to('config', key, {at: revision, cursor}), 'aria-current': item.revision === shown && 'true', 'aria-label': `Version ${item.version}`}, item.version),
-        h('span', null, h('time', null, clock(item.time)), item.kind === 'delete' && ' deleted', ' ', signer(item), item.reason && h('bdi', {class: 'why'}, item.reason))))),
-    past?.next_cursor && h('p', {class: 'below'}, h('a', {href: to('config', key, {at: query.get('at') ?? undefined, cursor: past.next_cursor})}, 'Older versions'))];
+        item.kind === 'delete' ? h('span') : h('a', {href: hrefTo('config', key, {at: revision, cursor}), 'aria-current': item.revision === shown && 'true', 'aria-label': `Version ${item.version}`}, item.version),
+        h('span', null, h('time', null, formatTime(item.time)), item.kind === 'delete' && ' deleted', ' ', authorLabel(item), item.reason && h('bdi', {class: 'why'}, item.reason))))),
+    keyHistory?.next_cursor && h('p', {class: 'below'}, h('a', {href: hrefTo('config', key, {at: query.get('at') ?? undefined, cursor: keyHistory.next_cursor})}, 'Older versions'))];
 }
 
 /** @param {string} key @param {string} revision */
-const readOld = (key, revision) => readValue(key, revision).catch((error) => {
+const readVersion = (key, revision) => readValue(key, revision).catch((error) => {
     const problem = asProblem(error);
-    if (problem.mayPass) throw problem;
-    return problem.status === 404 ? `The key did not exist at revision ${revision}.` : `Revision ${revision} cannot be shown. ${problem.inWords}`;
+    if (problem.isRetryable) throw problem;
+    return problem.status === 404 ? `The key did not exist at revision ${revision}.` : `Revision ${revision} cannot be shown. ${problem.description}`;
 });
 
-/** @type {View<OneKey>} */
+/** @type {View<KeyData>} */
 export const keyView = {
     title: (place) => place.name,
     watches: (place) => ({key: place.name}),
     async load({name: key, query}) {
         const at = query.get('at');
-        const present = await readValue(key).catch(orNull(404));
-        const readPast = (/** @type {string | undefined} */ cursor) => get('history', {key, keys_only: true, limit: 20, cursor}).catch(orNull(403, 404));
-        const [then, past, all, mayWrite] = await Promise.all([
-            at && at !== String(present?.revision) ? readOld(key, at) : null,
-            readPast(query.get('cursor') ?? undefined),
-            getIfAllowed('schemas'), may('config', 'write', key)]);
-        /** @type {string[]} By prefix, so the longest that fits comes last. */
+        const current = await readValue(key).catch(orNull(404));
+        const readHistory = (/** @type {string | undefined} */ cursor) => get('history', {key, keys_only: true, limit: 20, cursor}).catch(orNull(403, 404));
+        const [selected, keyHistory, all, mayWrite] = await Promise.all([
+            at && at !== String(current?.revision) ? readVersion(key, at) : null,
+            readHistory(query.get('cursor') ?? undefined),
+            getIfAllowed('schemas'), isAllowed('config', 'write', key)]);
+        /** @type {string[]} These are sorted, so the longest matching prefix comes last. */
         const prefixes = all?.schemas.map((/** @type {{prefix: string}} */ each) => each.prefix) ?? [];
         /** @type {Version[] | undefined} */
-        const newest = (!present && query.has('cursor') ? await readPast(undefined) : past)?.changes;
+        const newest = (!current && query.has('cursor') ? await readHistory(undefined) : keyHistory)?.changes;
         const deletion = newest?.find((each) => each.kind === 'delete');
-        return {key, present, then, past, deletion, mayWrite, schema: prefixes.filter((each) => key.startsWith(each)).at(-1)};
+        return {key, current, selected, keyHistory, deletion, mayWrite, schema: prefixes.filter((each) => key.startsWith(each)).at(-1)};
     },
     draw({query}, data) {
-        const {key, present, schema} = data;
+        const {key, current, schema} = data;
         return [keyTitle(key), h('div', {class: 'beside'}, h('div', null, body(data)),
-            h('aside', null, h('div', null, versions(data, query)), present && facts([['Type', name(present.type)], ['Size', size(present.bytes.length)], ['Revision', present.revision],
-                schema !== undefined && ['Schema', name(schema)], present.session ? ['Session', link('sessions', present.session)] : false], 'small')))];
+            h('aside', null, h('div', null, versions(data, query)), current && definitionList([['Type', name(current.type)], ['Size', formatSize(current.bytes.length)], ['Revision', current.revision],
+                schema !== undefined && ['Schema', name(schema)], current.session ? ['Session', link('sessions', current.session)] : false], 'small')))];
     },
 };

@@ -1,16 +1,16 @@
-// Texts as lines: what two have in common, and how their lines end. Pure.
+// These pure functions compare texts line by line and preserve line endings.
 
 /** @typedef {[' ' | '-' | '+', string]} Line */
 
-// Beyond it, the middles of two texts count as wholly different.
+// Above this limit, the middle parts of two texts count as completely different.
 const comparisonsMax = 4e6;
 
 /** @param {Line[0]} sign @returns {(text: string) => Line} */
-const signed = (sign) => (text) => [sign, text];
+const withSign = (sign) => (text) => [sign, text];
 
 /** @param {string[]} a @param {string[]} b @returns {Line[]} */
-function middle(a, b) {
-    if (a.length * b.length > comparisonsMax) return [...a.map(signed('-')), ...b.map(signed('+'))];
+function diffMiddle(a, b) {
+    if (a.length * b.length > comparisonsMax) return [...a.map(withSign('-')), ...b.map(withSign('+'))];
     const common = Array.from({length: a.length + 1}, () => new Uint16Array(b.length + 1));
     for (let i = a.length - 1; i >= 0; i--) {
         for (let j = b.length - 1; j >= 0; j--) common[i][j] = a[i] === b[j] ? common[i + 1][j + 1] + 1 : Math.max(common[i + 1][j], common[i][j + 1]);
@@ -30,8 +30,8 @@ function middle(a, b) {
     return lines;
 }
 
-/** How many at the start and at the end are the same. @param {string[]} a @param {string[]} b */
-export function sameEnds(a, b) {
+/** Returns the lengths of the common prefix and the common suffix. @param {string[]} a @param {string[]} b */
+export function commonAffixes(a, b) {
     const shorter = Math.min(a.length, b.length);
     let [start, end] = [0, 0];
     while (start < shorter && a[start] === b[start]) start++;
@@ -41,31 +41,31 @@ export function sameEnds(a, b) {
 
 /** @param {string[]} a @param {string[]} b @returns {Line[]} */
 export function compare(a, b) {
-    const [start, end] = sameEnds(a, b);
-    return [...a.slice(0, start).map(signed(' ')), ...middle(a.slice(start, a.length - end), b.slice(start, b.length - end)), ...a.slice(a.length - end).map(signed(' '))];
+    const [start, end] = commonAffixes(a, b);
+    return [...a.slice(0, start).map(withSign(' ')), ...diffMiddle(a.slice(start, a.length - end), b.slice(start, b.length - end)), ...a.slice(a.length - end).map(withSign(' '))];
 }
 
-const mark = '\ufeff';
+const byteOrderMark = '\ufeff';
 const lineEnd = /\r\n|\r|\n/g;
 
-/** As a textarea has it. @param {string} text */
-export const toType = (text) => text.slice(text.startsWith(mark) ? 1 : 0).replace(lineEnd, '\n');
+/** Returns the text as a textarea would hold it. @param {string} text */
+export const toEditorText = (text) => text.slice(text.startsWith(byteOrderMark) ? 1 : 0).replace(lineEnd, '\n');
 
 /**
- * What was typed, with the byte-order mark of the original. Lines that stay keep their ends, and new
- * ones end as the one before them does.
+ * Returns the typed text with the byte-order mark of the original. Unchanged lines keep their endings,
+ * and a new line gets the ending of the previous one.
  * @param {string} original @param {string} typed
  */
-export function asTyped(original, typed) {
+export function fromEditorText(original, typed) {
     const ends = original.match(lineEnd) ?? [];
     /** @type {[string, string][]} */
     const lines = [];
     let end = ends[0] ?? '\n';
     let at = 0;
-    for (const [sign, text] of compare(toType(original).split('\n'), typed.split('\n'))) {
+    for (const [sign, text] of compare(toEditorText(original).split('\n'), typed.split('\n'))) {
         if (sign !== '+') end = ends[at++] ?? end;
-        // A CR and the LF of an empty line behind it would be one end.
+        // A CR followed by the LF of an empty line would merge into one line ending.
         if (sign !== '-') lines.push([text, text === '' && end === '\n' && lines.at(-1)?.[1] === '\r' ? '\r' : end]);
     }
-    return (original.startsWith(mark) ? mark : '') + lines.map(([text, own], i) => i < lines.length - 1 ? text + own : text).join('');
+    return (original.startsWith(byteOrderMark) ? byteOrderMark : '') + lines.map(([text, ending], i) => i < lines.length - 1 ? text + ending : text).join('');
 }

@@ -1,29 +1,29 @@
-// The loop: it picks the view for the address, loads it when the pulse tells of a change, and draws it.
+// The main loop selects the view for the URL, reloads it when the pulse reports a change, and renders it.
 
-import {asProblem, forgetRefusals, get} from './api.js';
+import {asProblem, clearForbidden, get} from './api.js';
 import {closeDialog, drawDialog} from './dialog.js';
-import {byId, h, show, spelled} from './dom.js';
+import {byId, escapeInvisible, h, patchChildren} from './dom.js';
 import {findView} from './find.js';
 import {folderView} from './folder.js';
-import {clusterName, header, trouble} from './frame.js';
+import {clusterName, header, statusBanner} from './frame.js';
 import {keyView} from './key.js';
 import {lockView} from './lock.js';
 import {locksView} from './locks.js';
 import {memberView} from './member.js';
 import {overview} from './overview.js';
 import {title} from './parts.js';
-import {here} from './places.js';
-import {follow, line} from './pulse.js';
+import {currentRoute} from './places.js';
+import {pulse, subscribe} from './pulse.js';
 import {sessionView} from './session.js';
 import {leaveSignIn, signIn} from './sign_in.js';
 import {announce, focusHeading, signals} from './signals.js';
-import {renewAll, underThePointer} from './steady.js';
+import {keepPointerPosition, resetLists} from './steady.js';
 
 /** @import {Problem} from './api.js' */
 /** @import {Place, View} from './shapes.js' */
 
-// However much is written, a page reads its view about twice a second at most.
-const restMs = 400;
+// A page reloads its view about twice a second at most, regardless of the write rate.
+const reloadPauseMs = 400;
 const retryMs = 2000;
 
 /** @param {Place} place @returns {View<any>} */
@@ -35,36 +35,36 @@ function viewAt({kind, name}) {
 }
 
 /**
- * One stay at an address. `unread` is why its last load failed, and `outcome` how its last act ended.
- * @typedef {{place: Place, view: View<any>, data: unknown, unread: Problem | null, outcome: HTMLElement | null,
- *     isDue: boolean, isLoading: boolean, wantsRenewal: boolean, wantsFocus: boolean}} Visit
+ * A Visit lasts while the URL stays the same. `loadError` is the failure of its last load, and `outcome` the result of its last action.
+ * @typedef {{place: Place, view: View<any>, data: unknown, loadError: Problem | null, outcome: HTMLElement | null,
+ *     isDue: boolean, isLoading: boolean, wantsReset: boolean, wantsFocus: boolean}} Visit
  */
 
 /** @param {Place} place @returns {Visit} */
-const visitTo = (place) => ({place, view: viewAt(place), data: null, unread: null, outcome: null, isDue: false, isLoading: false, wantsRenewal: false, wantsFocus: false});
+const visitTo = (place) => ({place, view: viewAt(place), data: null, loadError: null, outcome: null, isDue: false, isLoading: false, wantsReset: false, wantsFocus: false});
 
-let visit = visitTo(here());
+let visit = visitTo(currentRoute());
 
 function content() {
-    const {place, view, data, unread} = visit;
-    const refusal = unread ?? (line.trouble?.mayPass ? null : line.trouble);
-    if (data && line.beat) return view.draw(place, data);
-    return refusal && [title(view.title(place)), h('p', {class: 'lead'}, refusal.inWords)];
+    const {place, view, data, loadError} = visit;
+    const failure = loadError ?? (pulse.streamError?.isRetryable ? null : pulse.streamError);
+    if (data && pulse.beat) return view.draw(place, data);
+    return failure && [title(view.title(place)), h('p', {class: 'lead'}, failure.description)];
 }
 
 function draw() {
-    const {place, view, data, unread, outcome} = visit;
-    const form = signIn(unread);
+    const {place, view, data, loadError, outcome} = visit;
+    const form = signIn(loadError);
     if (form) closeDialog();
     const shown = form ?? content();
-    underThePointer(() => {
-        show(byId('header'), header(place));
-        show(byId('band'), [trouble(place, data ? unread : null), outcome?.cloneNode(true)]);
-        // Until the new view is there, the old one stays, and cannot be pressed.
-        if (shown) show(byId('main'), shown);
+    keepPointerPosition(() => {
+        patchChildren(byId('header'), header(place));
+        patchChildren(byId('band'), [statusBanner(place, data ? loadError : null), outcome?.cloneNode(true)]);
+        // The old view stays visible, but disabled, until the new one has loaded.
+        if (shown) patchChildren(byId('main'), shown);
     });
     byId('main').classList.toggle('leaving', !shown);
-    document.title = spelled(`${view.title(place)} · ${clusterName()}`);
+    document.title = escapeInvisible(`${view.title(place)} · ${clusterName()}`);
     drawDialog(data);
     if (!shown || !visit.wantsFocus) return;
     visit.wantsFocus = false;
@@ -72,75 +72,75 @@ function draw() {
     focusHeading();
 }
 
-/** @param {Visit} mine */
-async function loadOnce(mine) {
-    const renews = mine.wantsRenewal;
+/** @param {Visit} target */
+async function loadOnce(target) {
+    const resets = target.wantsReset;
     try {
-        line.access = await get('access');
-        mine.data = await mine.view.load(mine.place);
-        mine.unread = null;
-        if (renews && mine === visit) renewAll();
-        mine.wantsRenewal &&= !renews;
+        pulse.access = await get('access');
+        target.data = await target.view.load(target.place);
+        target.loadError = null;
+        if (resets && target === visit) resetLists();
+        target.wantsReset &&= !resets;
     } catch (error) {
-        mine.unread = asProblem(error);
-        if (!mine.unread.mayPass) mine.data = null;
+        target.loadError = asProblem(error);
+        if (!target.loadError.isRetryable) target.data = null;
     }
 }
 
 async function load() {
-    const mine = visit;
-    mine.isDue = true;
-    if (mine.isLoading) return;
-    mine.isLoading = true;
-    while (mine.isDue && mine === visit && !document.hidden) {
-        mine.isDue = false;
-        await loadOnce(mine);
-        if (mine === visit) draw();
-        // A pulse that comes back says `changed` by itself.
-        const retries = Boolean(mine.unread?.mayPass) && !line.trouble;
-        mine.isDue ||= retries;
-        await new Promise((resolve) => setTimeout(resolve, retries ? retryMs : restMs));
+    const target = visit;
+    target.isDue = true;
+    if (target.isLoading) return;
+    target.isLoading = true;
+    while (target.isDue && target === visit && !document.hidden) {
+        target.isDue = false;
+        await loadOnce(target);
+        if (target === visit) draw();
+        // A pulse sends `changed` when it reconnects, so no retry is needed while it is down.
+        const retries = Boolean(target.loadError?.isRetryable) && !pulse.streamError;
+        target.isDue ||= retries;
+        await new Promise((resolve) => setTimeout(resolve, retries ? retryMs : reloadPauseMs));
     }
-    mine.isLoading = false;
+    target.isLoading = false;
 }
 
-const listen = () => follow(document.hidden ? null : visit.view.watches(visit.place));
+const updateSubscription = () => subscribe(document.hidden ? null : visit.view.watches(visit.place));
 
 /** @param {boolean} wantsFocus */
-function arrive(wantsFocus) {
+function navigate(wantsFocus) {
     closeDialog();
     leaveSignIn();
-    visit = {...visitTo(here()), wantsFocus, wantsRenewal: true};
-    if (!line.trouble?.mayPass) line.trouble = null;
-    listen();
+    visit = {...visitTo(currentRoute()), wantsFocus, wantsReset: true};
+    if (!pulse.streamError?.isRetryable) pulse.streamError = null;
+    updateSubscription();
     load();
     draw();
 }
 
-addEventListener('hashchange', () => arrive(document.activeElement?.id !== 'prefix'));
+addEventListener('hashchange', () => navigate(document.activeElement?.id !== 'prefix'));
 signals.addEventListener('caller', () => {
-    // Nothing of what the last token could see stays.
-    Object.assign(line, {access: null, health: null, beat: null});
+    // Nothing that the previous token could see may remain.
+    Object.assign(pulse, {access: null, health: null, beat: null});
     byId('main').replaceChildren();
-    forgetRefusals();
-    arrive(true);
+    clearForbidden();
+    navigate(true);
 });
 signals.addEventListener('redraw', draw);
 signals.addEventListener('reload', load);
-signals.addEventListener('rights', () => { visit.wantsRenewal = true; });
+signals.addEventListener('rights', () => { visit.wantsReset = true; });
 signals.addEventListener('done', (event) => {
     const outcome = h('p', {class: 'done'}, /** @type {CustomEvent} */ (event).detail);
     announce(outcome.textContent ?? '');
-    Object.assign(visit, {outcome, wantsRenewal: true, wantsFocus: true});
+    Object.assign(visit, {outcome, wantsReset: true, wantsFocus: true});
     draw();
     load();
 });
 document.addEventListener('visibilitychange', () => {
-    visit.wantsRenewal = true;
-    listen();
+    visit.wantsReset = true;
+    updateSubscription();
 });
 addEventListener('keydown', (event) => {
-    // A key that is held would go on to whatever gets the focus.
+    // A held key would activate whichever element gets the focus next.
     if (event.key === 'Enter' && event.repeat && !(event.target instanceof HTMLTextAreaElement)) event.preventDefault();
     const isTyping = event.target instanceof HTMLInputElement || event.target instanceof HTMLTextAreaElement;
     if (event.key !== '/' || event.ctrlKey || event.metaKey || isTyping) return;
@@ -149,6 +149,6 @@ addEventListener('keydown', (event) => {
 });
 byId('skip').onclick = focusHeading;
 
-arrive(false);
-// A beat draws the page. Without one the clock in the head still goes.
-setInterval(() => line.trouble && !document.hidden && draw(), 1000);
+navigate(false);
+// Beats normally render the page. This timer keeps the header's clock running without them.
+setInterval(() => pulse.streamError && !document.hidden && draw(), 1000);

@@ -1,58 +1,58 @@
-// #/: the state in one sentence, what is wrong, who waits, what changed, and the members.
+// The view at #/ shows a summary, the findings, contended locks, recent changes and the members.
 
 import {getIfAllowed} from './api.js';
 import {h} from './dom.js';
 import {findings, membersTable, summary} from './health.js';
-import {command, holdersOf, lackOf, link, signature, subtitle, table, title} from './parts.js';
-import {to} from './places.js';
-import {line, noLeader} from './pulse.js';
-import {steady} from './steady.js';
-import {clock, count, many, since} from './words.js';
+import {authorAndReason, command, holdersOf, link, missingPermission, subtitle, table, title} from './parts.js';
+import {hrefTo} from './places.js';
+import {noLeader, pulse} from './pulse.js';
+import {stableList} from './steady.js';
+import {formatAge, formatCount, formatTime, pluralise} from './words.js';
 
 /** @import {Change, ListedLock, LockList, View} from './shapes.js' */
 /** @typedef {{waited: LockList | null, changes: Change[], isEmpty: boolean}} Overview */
 
 const waitedMax = 1000;
 
-/** A standby waits for ever behind an old holder, so of equal queues the newest holder's comes first. @param {ListedLock} a @param {ListedLock} b */
+/** A standby may wait forever behind an old holder, so among equal queues the newest holder ranks first. @param {ListedLock} a @param {ListedLock} b */
 const byUrgency = (a, b) => b.queue_length - a.queue_length || (b.holders[0]?.since ?? '').localeCompare(a.holders[0]?.since ?? '');
 
 /** @param {LockList} list */
-function waiting({locks, next_cursor}) {
-    const {rows, button} = steady('waited', [...locks].sort(byUrgency), (each) => each.name, {most: 8});
+function contendedLocks({locks, next_cursor}) {
+    const {rows, button} = stableList('waited', [...locks].sort(byUrgency), (each) => each.name, {limit: 8});
     const others = locks.length - rows.filter((row) => row.isLive).length;
     return h('section', null, subtitle('Contended locks', button),
-        rows.length === 0 ? h('p', {class: 'quiet'}, locks.length ? `Clients are now waiting for ${many(locks.length, 'lock')}.` : 'No locks have waiters.')
+        rows.length === 0 ? h('p', {class: 'quiet'}, locks.length ? `Clients are now waiting for ${pluralise(locks.length, 'lock')}.` : 'No locks have waiters.')
             : table([['Lock'], ['Held by', 'wide'], ['Held for', 'number wide'], ['Longest wait', 'number'], ['Waiters', 'number few']], rows.map(({key, item, isLive}) => {
-                const who = isLive ? holdersOf(item) : next_cursor ? 'unknown' : 'no waiters';
+                const holder = isLive ? holdersOf(item) : next_cursor ? 'unknown' : 'no waiters';
                 return h('tr', {'data-key': key, class: !isLive && 'gone'},
-                    h('td', null, link('locks', key), h('span', {class: 'narrow line'}, who)), h('td', {class: 'wide line name'}, who),
-                    h('td', {class: 'number wide'}, isLive && item.held && since(item.holders[0].since)),
-                    h('td', {class: 'number'}, isLive && item.waited_since && since(item.waited_since)),
-                    h('td', {class: 'number few'}, isLive && count(item.queue_length)));
+                    h('td', null, link('locks', key), h('span', {class: 'narrow line'}, holder)), h('td', {class: 'wide line name'}, holder),
+                    h('td', {class: 'number wide'}, isLive && item.held && formatAge(item.holders[0].since)),
+                    h('td', {class: 'number'}, isLive && item.waited_since && formatAge(item.waited_since)),
+                    h('td', {class: 'number few'}, isLive && formatCount(item.queue_length)));
             })),
-        h('p', {class: 'below line'}, h('a', {href: to('locks')}, 'All locks'), rows.length > 0 && others > 0 && [' · ',
-            h('a', {href: to('locks', '', {waited: 'true'})}, next_cursor ? `Only the first ${count(waitedMax)} contended locks are ranked` : `${count(others)} more with waiters`)]));
+        h('p', {class: 'below line'}, h('a', {href: hrefTo('locks')}, 'All locks'), rows.length > 0 && others > 0 && [' · ',
+            h('a', {href: hrefTo('locks', '', {waited: 'true'})}, next_cursor ? `Only the first ${formatCount(waitedMax)} contended locks are ranked` : `${formatCount(others)} more with waiters`)]));
 }
 
 /** @type {Record<string, string>} */
-const endings = {expired: 'was released: the session expired', broken: 'was released by force', delay_ended: 'reached the end of its lock delay'};
+const lockChangeTexts = {expired: 'was released: the session expired', broken: 'was released by force', delay_ended: 'reached the end of its lock delay'};
 
 /** @param {Change} change */
-function saying({event, revision, key = '', version, lock = '', token, name = '', change = ''}) {
-    if (event === 'lock') return [link('locks', lock, {token}), ` ${endings[change] ?? change}`];
+function describeChange({event, revision, key = '', version, lock = '', token, name = '', change = ''}) {
+    if (event === 'lock') return [link('locks', lock, {token}), ` ${lockChangeTexts[change] ?? change}`];
     if (event === 'member') return [link('members', name), ` was ${change}`];
     return event === 'put' ? [link('config', key, {at: revision}), ` version ${version}`] : [link('config', key), ' deleted'];
 }
 
 /** @param {Change[]} changes */
-function latest(changes) {
+function recentChanges(changes) {
     const keyOf = (/** @type {Change} */ each) => [each.revision, each.event, each.key, each.lock, each.session, each.name, each.change].join(' ');
-    const {rows, button} = steady('changes', changes, keyOf, {neverGo: true, growsFreely: true});
+    const {rows, button} = stableList('changes', changes, keyOf, {keepsRows: true, growsFreely: true});
     return h('section', null, subtitle('Recent changes', button), rows.length === 0 ? h('p', {class: 'quiet'}, 'No recent changes.')
         : h('table', {class: 'changes'}, h('tbody', null, rows.map(({key, item}) => h('tr', {'data-key': key},
-            h('td', {class: 'when'}, item.time && clock(item.time)),
-            h('td', null, saying(item), ' ', h('span', {class: 'quiet'}, signature({...item, reason: item.reason ?? item.comment}))))))));
+            h('td', {class: 'when'}, item.time && formatTime(item.time)),
+            h('td', null, describeChange(item), ' ', h('span', {class: 'quiet'}, authorAndReason({...item, reason: item.reason ?? item.comment}))))))));
 }
 
 const firstSteps = () => h('section', null, subtitle('The cluster is empty'),
@@ -69,23 +69,23 @@ export const overview = {
             getIfAllowed('locks', {waited: true, limit: waitedMax}), getIfAllowed('changes', {limit: 8})]);
         /** @type {Change[]} */
         const changes = latestChanges?.events ?? [];
-        // A token may hide what is stored.
-        let isEmpty = !line.access?.enabled && changes.every((each) => each.event === 'member');
+        // With access control, the caller may not see everything that is stored.
+        let isEmpty = !pulse.access?.enabled && changes.every((each) => each.event === 'member');
         isEmpty &&= (await getIfAllowed('locks', {limit: 1}))?.locks.length === 0;
         isEmpty &&= (await getIfAllowed('config', {limit: 1, keys_only: true}))?.items.length === 0;
         return {waited, changes, isEmpty};
     },
     draw(place, {waited, changes, isEmpty}) {
-        const {health, beat} = line;
-        const plain = !beat?.leader_id ? `${noLeader} Writes are unavailable.` : beat.ready ? 'The cluster is available.' : 'This member is not ready yet.';
+        const {health, beat} = pulse;
+        const fallbackSummary = !beat?.leader_id ? `${noLeader} Writes are unavailable.` : beat.ready ? 'The cluster is available.' : 'This member is not ready yet.';
         return [
-            title(health ? summary(health) : plain),
+            title(health ? summary(health) : fallbackSummary),
             health && findings(health, isEmpty),
             h('div', {class: 'beside'},
                 h('div', null, isEmpty ? firstSteps() : [
-                    waited ? waiting(waited) : h('section', null, subtitle('Contended locks'), h('p', {class: 'quiet'}, lackOf('read', 'any lock'))),
-                    latest(changes)]),
-                h('aside', null, health ? membersTable(health, false) : beat?.ready && [subtitle('Members'), h('p', {class: 'quiet'}, lackOf('read', 'members'))])),
+                    waited ? contendedLocks(waited) : h('section', null, subtitle('Contended locks'), h('p', {class: 'quiet'}, missingPermission('read', 'any lock'))),
+                    recentChanges(changes)]),
+                h('aside', null, health ? membersTable(health, false) : beat?.ready && [subtitle('Members'), h('p', {class: 'quiet'}, missingPermission('read', 'members'))])),
         ];
     },
 };

@@ -1,9 +1,9 @@
-// Pieces that several views have.
+// Several views share these components.
 
 import {author} from './api.js';
 import {h} from './dom.js';
-import {to} from './places.js';
-import {line, whyNoWrites} from './pulse.js';
+import {hrefTo} from './places.js';
+import {pulse, writeBlocker} from './pulse.js';
 import {announce, redraw} from './signals.js';
 
 /** @import {Child, Claim, ListedLock, Note} from './shapes.js' */
@@ -15,48 +15,48 @@ export const title = (...children) => h('h1', {tabindex: -1}, children);
 export const name = (text) => h('span', {class: 'name'}, text);
 
 /** @param {string} kind @param {string} text @param {Record<string, string | number | undefined>} [parameters] */
-export const link = (kind, text, parameters) => h('a', {class: 'name', href: to(kind, text, parameters)}, text);
+export const link = (kind, text, parameters) => h('a', {class: 'name', href: hrefTo(kind, text, parameters)}, text);
 
 /** @param {string} kind @param {string} text */
-export const wayUp = (kind, text) => h('nav', {class: 'path', 'aria-label': 'Breadcrumb'}, h('a', {href: to(kind)}, text));
+export const breadcrumb = (kind, text) => h('nav', {class: 'path', 'aria-label': 'Breadcrumb'}, h('a', {href: hrefTo(kind)}, text));
 
-/** The whole name, to be read and copied as one. Its folders lead up. @param {string} whole @param {(folder: string) => string} wayTo */
-export function nameTitle(whole, wayTo) {
-    const parts = whole.replace(/\/$/, '').split('/');
-    const folders = parts.slice(0, -1).map((part, i) => [h('a', {class: 'name', href: wayTo(`${parts.slice(0, i + 1).join('/')}/`)}, part), '/']);
-    return h('h1', {tabindex: -1, class: 'name'}, folders, h('b', {class: 'name'}, parts.at(-1)), whole.endsWith('/') && '/');
+/** Shows the full name, which can be copied as one text. Each folder links to its listing. @param {string} fullName @param {(folder: string) => string} hrefFor */
+export function nameTitle(fullName, hrefFor) {
+    const parts = fullName.replace(/\/$/, '').split('/');
+    const folders = parts.slice(0, -1).map((part, i) => [h('a', {class: 'name', href: hrefFor(`${parts.slice(0, i + 1).join('/')}/`)}, part), '/']);
+    return h('h1', {tabindex: -1, class: 'name'}, folders, h('b', {class: 'name'}, parts.at(-1)), fullName.endsWith('/') && '/');
 }
 
 /** @param {string} text @param {Child} [button] */
 export const subtitle = (text, button) => h('div', {class: 'subtitle'}, h('h2', null, text), button);
 
-/** @param {[string, string?][]} columns Each with its class. @param {Child} rows */
+/** @param {[string, string?][]} columns Each column has a heading and an optional class. @param {Child} rows */
 export const table = (columns, rows) => h('table', null,
     h('thead', null, h('tr', null, columns.map(([text, kind]) => h('th', {class: kind, scope: 'col'}, text)))), h('tbody', null, rows));
 
 /** @param {([string, Child] | false | undefined | '')[]} pairs @param {string} [kind] */
-export const facts = (pairs, kind = '') => h('dl', {class: `facts ${kind}`},
+export const definitionList = (pairs, kind = '') => h('dl', {class: `facts ${kind}`},
     pairs.map((pair) => pair ? [h('dt', null, pair[0]), h('dd', null, pair[1])] : [null, null]));
 
 /** @param {{session: string, session_name?: string} | Claim} claim */
-export const whose = (claim) => claim.session_name || claim.session;
+export const clientName = (claim) => claim.session_name || claim.session;
 
 /** @param {ListedLock} lock */
 export function holdersOf(lock) {
     if (lock.holders.length === 0) return lock.delay ? 'lock delay' : lock.queue_length ? 'not granted yet' : 'free';
-    return whose(lock.holders[0]) + (lock.holder_count > 1 ? ` and ${lock.holder_count - 1} more` : '');
+    return clientName(lock.holders[0]) + (lock.holder_count > 1 ? ` and ${lock.holder_count - 1} more` : '');
 }
 
-/** The identity is proved, the author is what the client said. @param {Note} note */
-export const signer = ({author: said, identity}) => [said && h('bdi', null, said),
-    identity && identity !== said && (said ? ` (as ${identity})` : identity)];
+/** The identity is authenticated, whereas the author is only what the client claimed. @param {Note} note */
+export const authorLabel = ({author: claimed, identity}) => [claimed && h('bdi', null, claimed),
+    identity && identity !== claimed && (claimed ? ` (as ${identity})` : identity)];
 
 /** @param {Note} note */
-export const signature = (note) => [signer(note), (note.author || note.identity) && note.reason && ': ', note.reason && h('bdi', null, note.reason)];
+export const authorAndReason = (note) => [authorLabel(note), (note.author || note.identity) && note.reason && ': ', note.reason && h('bdi', null, note.reason)];
 
 /** @param {string} text */
 function copy(text) {
-    // Over plain HTTP a browser has no clipboard for scripts, but this still works.
+    // The Clipboard API is unavailable over plain HTTP, but this method works.
     document.addEventListener('copy', (event) => {
         event.preventDefault();
         event.clipboardData?.setData('text/plain', text);
@@ -66,7 +66,7 @@ function copy(text) {
 
 let copied = '';
 
-/** @param {string[]} words A line breaks only between them. */
+/** @param {string[]} words Lines break only between these words. */
 export function command(words) {
     const text = words.join(' ');
     const onclick = () => {
@@ -79,41 +79,41 @@ export function command(words) {
 }
 
 /** @param {string} verb @param {string} what */
-export const lackOf = (verb, what) => [name(line.access?.identity ?? 'anonymous'), ' has no ', h('code', null, verb), ` permission on ${what}.`];
+export const missingPermission = (verb, what) => [name(pulse.access?.identity ?? 'anonymous'), ' has no ', h('code', null, verb), ` permission on ${what}.`];
 
-/** The first step of a write. @param {string} text @param {() => unknown} onclick */
-export const opener = (text, onclick) => h('button', {onclick, disabled: Boolean(whyNoWrites()), 'data-key': 'opener'}, text);
+/** Returns the button that starts a write. @param {string} text @param {() => unknown} onclick */
+export const actionButton = (text, onclick) => h('button', {onclick, disabled: Boolean(writeBlocker()), 'data-key': 'opener'}, text);
 
-/** @param {{reason: string}} note Takes what is typed. @param {boolean} isNeeded @param {boolean} isFixed */
-export function noteInputs(note, isNeeded, isFixed) {
-    /** @param {(text: string) => void} keep */
-    const typing = (keep) => (/** @type {{target: HTMLInputElement}} */ {target}) => {
+/** @param {{reason: string}} note This receives the typed reason. @param {boolean} isRequired @param {boolean} isLocked */
+export function reasonInputs(note, isRequired, isLocked) {
+    /** @param {(text: string) => void} store */
+    const inputHandler = (store) => (/** @type {{target: HTMLInputElement}} */ {target}) => {
         const bytes = new TextEncoder().encode(target.value).length;
         target.setCustomValidity(bytes > 256 ? 'Use at most 256 bytes.' : '');
-        keep(target.value);
+        store(target.value);
         redraw();
     };
-    // Enter opened the form, so it must not carry out the act as well.
+    // Enter opened the form, so it must not also submit it.
     return h('p', {class: 'pair', onkeydown: (/** @type {KeyboardEvent} */ event) => event.key === 'Enter' && event.preventDefault()},
-        h('label', null, isNeeded ? 'Reason' : 'Reason (optional, visible to others)', h('input', {
-            name: 'reason', value: note.reason, required: isNeeded, readonly: isFixed, autocomplete: 'off', oninput: typing((text) => { note.reason = text; })})),
+        h('label', null, isRequired ? 'Reason' : 'Reason (optional, visible to others)', h('input', {
+            name: 'reason', value: note.reason, required: isRequired, readonly: isLocked, autocomplete: 'off', oninput: inputHandler((text) => { note.reason = text; })})),
         h('label', {class: 'short'}, 'Your name', h('input', {
-            name: 'author', value: author.get(), readonly: isFixed, autocomplete: 'off', oninput: typing(author.set)})));
+            name: 'author', value: author.get(), readonly: isLocked, autocomplete: 'off', oninput: inputHandler(author.set)})));
 }
 
 /** @type {ReturnType<typeof setTimeout> | undefined} */
 let typingPause;
 
 /**
- * The server searches, so "not there" is true of all names.
- * @param {string} prefix @param {(typed: string) => string} wayTo @param {Child} button @param {Child} words
+ * The server applies the filter, so an empty result covers all names and not only this page.
+ * @param {string} prefix @param {(typed: string) => string} hrefFor @param {Child} button @param {Child} words
  */
-export function filter(prefix, wayTo, button, words) {
+export function filter(prefix, hrefFor, button, words) {
     const oninput = (/** @type {{target: HTMLInputElement}} */ {target}) => {
         clearTimeout(typingPause);
-        typingPause = setTimeout(() => target.isConnected && location.replace(wayTo(target.value)), 200);
+        typingPause = setTimeout(() => target.isConnected && location.replace(hrefFor(target.value)), 200);
     };
-    return h('form', {class: 'filter', role: 'search', 'aria-label': 'Filter this list', 'data-key': `filter ${wayTo('').split('?')[0]}`, onsubmit: (event) => event.preventDefault()},
+    return h('form', {class: 'filter', role: 'search', 'aria-label': 'Filter this list', 'data-key': `filter ${hrefFor('').split('?')[0]}`, onsubmit: (event) => event.preventDefault()},
         h('label', {for: 'prefix'}, 'Prefix'),
         h('input', {id: 'prefix', value: prefix, autocomplete: 'off', spellcheck: 'false', autocapitalize: 'off', oninput}),
         h('span', {class: 'slot'}, button), h('span', {class: 'quiet'}, words));

@@ -1,55 +1,56 @@
-// The page's one stream, and what it tells. It is read by fetch, since an EventSource sends no token.
+// This module reads the page's only event stream and holds its latest data. It uses fetch, because an
+// EventSource cannot send a token.
 
-import {asProblem, ask, forgetRefusals, get, Problem} from './api.js';
-import {nameCluster, otherCluster} from './places.js';
+import {asProblem, clearForbidden, get, Problem, request} from './api.js';
+import {mismatchedCluster, pinCluster} from './places.js';
 import {announce, redraw, reload, rightsMayHaveChanged} from './signals.js';
-import {clockNow, holdAges, setClock} from './words.js';
+import {clockNow, freezeAges, setClock} from './words.js';
 
 /** @import {Access, Beat, Health, Lease} from './shapes.js' */
 
-const silenceMs = 4000;  // A beat comes each second.
+const beatTimeoutMs = 4000;  // A beat arrives every second.
 const retryMs = 1000;
 
-export const line = {
+export const pulse = {
     /** @type {Beat | null} */ beat: null,
-    /** @type {Health | null} Null: the caller may not read the members, or this one has no state yet. */ health: null,
+    /** @type {Health | null} This is null if the caller may not read the members, or if the member has no state yet. */ health: null,
     /** @type {Access | null} */ access: null,
     /** @type {Map<string, Lease & {at: number}>} */ leases: new Map(),
-    /** @type {Problem | null} Why there is no stream. */ trouble: null,
+    /** @type {Problem | null} This says why the stream is down. */ streamError: null,
 };
 
-// A member that is cut off cannot tell whether the others have one.
+// A partitioned member cannot know whether the others have a leader.
 export const noLeader = 'No leader is reachable.';
 
-export const isSilent = () => line.trouble?.code === 'no-answer';
+export const isUnresponsive = () => pulse.streamError?.code === 'no-answer';
 
-/** Empty: a button that writes may be pressed. */
-export function whyNoWrites() {
-    if (line.trouble || !line.beat) return `${location.host} ${isSilent() ? 'is not responding' : 'is not sending updates'}, so changes are disabled.`;
-    if (otherCluster(line.beat.cluster_id)) return 'This link is for a different cluster, so changes are disabled.';
-    return line.beat.leader_id ? '' : `${noLeader} Changes are disabled.`;
+/** Returns why writes are disabled, or an empty string if they are allowed. */
+export function writeBlocker() {
+    if (pulse.streamError || !pulse.beat) return `${location.host} ${isUnresponsive() ? 'is not responding' : 'is not sending updates'}, so changes are disabled.`;
+    if (mismatchedCluster(pulse.beat.cluster_id)) return 'This link is for a different cluster, so changes are disabled.';
+    return pulse.beat.leader_id ? '' : `${noLeader} Changes are disabled.`;
 }
 
 /** @param {string} realm @param {string} verb @param {string} [name] @returns {Promise<boolean>} */
-export const may = async (realm, verb, name) => !line.access?.enabled || (await get('access/can', {realm, verb, name})).allowed;
+export const isAllowed = async (realm, verb, name) => !pulse.access?.enabled || (await get('access/can', {realm, verb, name})).allowed;
 
-/** @param {Problem | null} trouble */
-function setTrouble(trouble) {
-    const wasSilent = isSilent();
-    line.trouble = trouble;
-    holdAges(trouble !== null);
-    if (isSilent() !== wasSilent) announce(`${location.host} ${wasSilent ? 'is responding again' : 'is not responding'}.`);
+/** @param {Problem | null} streamError */
+function setStreamError(streamError) {
+    const wasUnresponsive = isUnresponsive();
+    pulse.streamError = streamError;
+    freezeAges(streamError !== null);
+    if (isUnresponsive() !== wasUnresponsive) announce(`${location.host} ${wasUnresponsive ? 'is responding again' : 'is not responding'}.`);
 }
 
 /** @param {Beat} beat */
-function hearBeat(beat) {
-    setTrouble(null);
-    if (line.beat && !line.beat.leader_id !== !beat.leader_id) {
+function onBeat(beat) {
+    setStreamError(null);
+    if (pulse.beat && !pulse.beat.leader_id !== !beat.leader_id) {
         announce(beat.leader_id ? 'A leader is reachable again.' : `${noLeader} Changes are disabled.`);
     }
-    line.beat = beat;
+    pulse.beat = beat;
     setClock(beat.time);
-    nameCluster(beat.cluster_id);
+    pinCluster(beat.cluster_id);
 }
 
 /** @param {ReadableStream<BufferSource>} body */
@@ -68,54 +69,54 @@ async function* eventsOf(body) {
     }
 }
 
-/** Returns when the member ends the stream. @param {Record<string, string>} watches @param {AbortSignal} unwanted */
-async function listen(watches, unwanted) {
+/** Returns when the member closes the stream. @param {Record<string, string>} watches @param {AbortSignal} cancelled */
+async function readStream(watches, cancelled) {
     const stop = new AbortController();
     const abort = () => stop.abort();
-    unwanted.addEventListener('abort', abort);
-    let watchdog = setTimeout(abort, silenceMs);
+    cancelled.addEventListener('abort', abort);
+    let watchdog = setTimeout(abort, beatTimeoutMs);
     try {
-        const {body} = await ask('pulse', {...watches, members: true}, {signal: stop.signal});
-        forgetRefusals();
+        const {body} = await request('pulse', {...watches, members: true}, {signal: stop.signal});
+        clearForbidden();
         let hasHealth = false;
         for await (const {name, data} of eventsOf(/** @type {ReadableStream<BufferSource>} */ (body))) {
             if (name === 'changed') reload();
-            if (name === 'health') [line.health, hasHealth] = [data, true];
+            if (name === 'health') [pulse.health, hasHealth] = [data, true];
             if (name === 'leases') {
-                line.leases = new Map(data.sessions.map((/** @type {Lease} */ each) => [each.id, {...each, at: clockNow()}]));
+                pulse.leases = new Map(data.sessions.map((/** @type {Lease} */ each) => [each.id, {...each, at: clockNow()}]));
                 redraw();
             }
             if (name !== 'beat') continue;
-            if (!hasHealth) line.health = null;
-            hearBeat(data);
+            if (!hasHealth) pulse.health = null;
+            onBeat(data);
             redraw();
             clearTimeout(watchdog);
-            watchdog = setTimeout(abort, silenceMs);
+            watchdog = setTimeout(abort, beatTimeoutMs);
         }
     } catch (error) {
         throw error instanceof Problem ? error : new Problem({});
     } finally {
         clearTimeout(watchdog);
-        unwanted.removeEventListener('abort', abort);
+        cancelled.removeEventListener('abort', abort);
         abort();
     }
 }
 
-let following = new AbortController();
+let subscription = new AbortController();
 
-/** Null lets go of the connection: a browser has six for all its tabs. @param {Record<string, string> | null} watches */
-export async function follow(watches) {
-    following.abort();
-    const {signal} = following = new AbortController();
-    line.leases = new Map();
+/** Null closes the connection, because a browser shares six connections among all its tabs. @param {Record<string, string> | null} watches */
+export async function subscribe(watches) {
+    subscription.abort();
+    const {signal} = subscription = new AbortController();
+    pulse.leases = new Map();
     while (watches && !signal.aborted) {
         const began = performance.now();
-        const trouble = await listen(watches, signal).then(() => null, asProblem);
+        const streamError = await readStream(watches, signal).then(() => null, asProblem);
         if (signal.aborted) return;
-        if (trouble) setTrouble(trouble);
-        if (line.access?.enabled) rightsMayHaveChanged();
+        if (streamError) setStreamError(streamError);
+        if (pulse.access?.enabled) rightsMayHaveChanged();
         redraw();
-        if (trouble && !trouble.mayPass) return;
+        if (streamError && !streamError.isRetryable) return;
         await new Promise((resolve) => setTimeout(resolve, began + retryMs - performance.now()));
     }
 }

@@ -1,4 +1,4 @@
-// Exactly-once writes with sequenced idempotency keys.
+// This module provides exactly-once writes with sequenced idempotency keys.
 
 /** @typedef {{name: string, sequence: number}} ClientId */
 /** @typedef {{client: ClientId, text: string, began: number[]}} Key */

@@ -1,24 +1,24 @@
-// #/sessions/ID: whether a session lives, and what it holds.
+// The view at #/sessions/ID shows whether a session is alive and what it holds.
 
 import {get, orNull, pathOf} from './api.js';
 import {h} from './dom.js';
-import {facts, link, name, subtitle, wayUp} from './parts.js';
-import {line} from './pulse.js';
-import {steady} from './steady.js';
-import {count, lasting, milliseconds, now} from './words.js';
+import {breadcrumb, definitionList, link, name, subtitle} from './parts.js';
+import {pulse} from './pulse.js';
+import {stableList} from './steady.js';
+import {formatCount, formatDuration, now, parseDuration} from './words.js';
 
 /** @import {Session, View} from './shapes.js' */
 
-/** It decides whether to wait, to call somebody, or to act. @param {string} session */
-export function lifeOf(session) {
-    const lease = line.leases.get(session);
-    if (!line.beat?.leader_id || (lease && !lease.expires_in)) return 'Unknown: this member cannot reach a leader.';
+/** The lease status helps the user to decide whether to wait, to contact the owner or to intervene. @param {string} session */
+export function leaseStatus(session) {
+    const lease = pulse.leases.get(session);
+    if (!pulse.beat?.leader_id || (lease && !lease.expires_in)) return 'Unknown: this member cannot reach a leader.';
     if (!lease?.expires_in) return 'Checking with the leader…';
-    const ttl = milliseconds(lease.ttl);
-    const left = milliseconds(lease.expires_in) - Math.max(0, now() - lease.at);
-    // Clients renew after a third of the time. A new leader gives every session its whole time, dead ones too.
-    if (ttl - left < ttl * 0.6) return `Session renewed ${lasting(ttl - left)} ago. Its TTL is ${lasting(ttl)}.`;
-    return h('b', {class: 'fading'}, `No keep-alive for ${lasting(ttl - left)}. The session expires in ${lasting(left)}.`);
+    const ttl = parseDuration(lease.ttl);
+    const remaining = parseDuration(lease.expires_in) - Math.max(0, now() - lease.at);
+    // Clients renew after a third of the TTL. A new leader gives every session its full TTL, even if its client has died.
+    if (ttl - remaining < ttl * 0.6) return `Session renewed ${formatDuration(ttl - remaining)} ago. Its TTL is ${formatDuration(ttl)}.`;
+    return h('b', {class: 'fading'}, `No keep-alive for ${formatDuration(ttl - remaining)}. The session expires in ${formatDuration(remaining)}.`);
 }
 
 /** @param {object} metadata */
@@ -27,10 +27,10 @@ export const metadataOf = (metadata) => Object.entries(metadata).map(([key, valu
 
 /** @param {string} heading @param {string[]} names @param {number} total */
 function locksOf(heading, names, total) {
-    const {rows, button} = steady(heading, names, (each) => each, {most: 200});
+    const {rows, button} = stableList(heading, names, (each) => each, {limit: 200});
     return h('section', null, subtitle(heading, button),
-        rows.length > 0 && h('table', null, h('tbody', null, rows.map(({key, isGone}) => h('tr', {'data-key': key, class: isGone && 'gone'}, h('td', null, link('locks', key)))))),
-        h('p', {class: 'below'}, total ? `${count(total)} in total.` : 'None.'));
+        rows.length > 0 && h('table', null, h('tbody', null, rows.map(({key, isDeleted}) => h('tr', {'data-key': key, class: isDeleted && 'gone'}, h('td', null, link('locks', key)))))),
+        h('p', {class: 'below'}, total ? `${formatCount(total)} in total.` : 'None.'));
 }
 
 /** @type {View<{session: Session | null}>} */
@@ -39,11 +39,11 @@ export const sessionView = {
     watches: (place) => ({session: place.name}),
     load: async (place) => ({session: await get(pathOf('sessions', place.name)).catch(orNull(404))}),
     draw: ({name: id}, {session}) => [
-        wayUp('locks', 'Locks'),
+        breadcrumb('locks', 'Locks'),
         h('h1', {tabindex: -1, class: 'name'}, h('b', null, session?.name || id)),
         !session ? h('p', {class: 'lead'}, `Session ${id} does not exist. It may have expired or been closed, which releases its locks.`) : [
-            facts([['Status', lifeOf(id)], ['Session', name(id)], session.identity ? ['Identity', name(session.identity)] : false,
-                ['TTL', lasting(milliseconds(session.ttl))], ['Ephemeral keys', session.keys],
+            definitionList([['Status', leaseStatus(id)], ['Session', name(id)], session.identity ? ['Identity', name(session.identity)] : false,
+                ['TTL', formatDuration(parseDuration(session.ttl))], ['Ephemeral keys', session.keys],
                 Object.keys(session.metadata).length > 0 && ['Metadata', metadataOf(session.metadata)]]),
             locksOf('Locks held', session.held, session.held_count), locksOf('Locks requested', session.waiting, session.waiting_count)],
     ],

@@ -1,4 +1,4 @@
-// Types only: the API's documents as far as the page reads them (docs/openapi.yaml), and its views.
+// This module has only types: those of the views, and the parts of the API's documents that the UI reads (docs/openapi.yaml).
 
 /**
  * @typedef {Node | string | number | false | null | undefined} Leaf
@@ -36,7 +36,7 @@
  */
 
 /**
- * `watches` gives the parameters of the pulse that tells when to load again.
+ * `watches` returns the parameters of the pulse that triggers reloads.
  * @template Data
  * @typedef {{title: (place: Place) => string, watches: (place: Place) => Record<string, string>,
  *     load: (place: Place) => Promise<Data>, draw: (place: Place, data: Data) => Child[]}} View

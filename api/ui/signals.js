@@ -1,6 +1,6 @@
-// How a view reaches the loop that draws it, and those who listen.
+// Views use these signals to reach the main loop and screen readers.
 
-import {byId, spelled} from './dom.js';
+import {byId, escapeInvisible} from './dom.js';
 
 /** @import {Child} from './shapes.js' */
 
@@ -9,13 +9,13 @@ export const signals = new EventTarget();
 export const redraw = () => signals.dispatchEvent(new Event('redraw'));
 export const reload = () => signals.dispatchEvent(new Event('reload'));
 
-// A row that is missing may now be hidden and not gone, so lists begin anew.
+// A missing row may now be hidden rather than deleted, so all lists are reset.
 export const rightsMayHaveChanged = () => signals.dispatchEvent(new Event('rights'));
 
-/** An act is over. @param {Child} words */
-export const done = (words) => signals.dispatchEvent(new CustomEvent('done', {detail: words}));
+/** Reports that an action has finished. @param {Child} message */
+export const reportOutcome = (message) => signals.dispatchEvent(new CustomEvent('done', {detail: message}));
 
-/** Only news is announced, never a time that ticks. @param {string} text */
-export const announce = (text) => { byId('said').textContent = spelled(text); };
+/** Announces a change to screen readers. Running times are never announced. @param {string} text */
+export const announce = (text) => { byId('said').textContent = escapeInvisible(text); };
 
 export const focusHeading = () => byId('main').querySelector('h1')?.focus({preventScroll: true});

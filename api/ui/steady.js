@@ -1,31 +1,31 @@
-// Nothing moves under the pointer.
+// This module keeps content from moving under the pointer.
 
 import {byId, h} from './dom.js';
 import {focusHeading, redraw} from './signals.js';
-import {count} from './words.js';
+import {formatCount} from './words.js';
 
 /** @type {Map<string, Map<string, any>>} */
 const lists = new Map();
 
 /**
- * The rows of a list stay where they are. New ones wait until they are asked for, and those that have
- * gone stay until then. `most`: so many of the first are shown. `isCut`: the items end with a page, in
- * the order of their keys. `growsFreely`: nothing stands below it, so its first rows come by themselves.
+ * Keeps the rows of a list in place. New rows appear, and deleted ones disappear, only when the user refreshes it.
+ * `limit` is the number of rows shown. `isTruncated` means that the items are one page of a list that is sorted by key.
+ * `growsFreely` means that nothing is below the list, so its first rows appear without a refresh.
  * @template Item
  * @param {string} name @param {Item[]} items @param {(item: Item) => string} keyOf
- * @param {{most?: number, isCut?: boolean, growsFreely?: boolean, neverGo?: boolean}} [how]
+ * @param {{limit?: number, isTruncated?: boolean, growsFreely?: boolean, keepsRows?: boolean}} [options]
  */
-export function steady(name, items, keyOf, {most = Infinity, isCut = false, growsFreely = false, neverGo = false} = {}) {
+export function stableList(name, items, keyOf, {limit = Infinity, isTruncated = false, growsFreely = false, keepsRows = false} = {}) {
     const present = new Map(items.map((item) => [keyOf(item), item]));
-    const first = [...present].slice(0, most);
+    const first = [...present].slice(0, limit);
     if (!lists.has(name) || (growsFreely && lists.get(name)?.size === 0)) lists.set(name, new Map(first));
     const shown = /** @type {Map<string, Item>} */ (lists.get(name));
     const last = first.at(-1)?.[0] ?? '';
     const rows = [...shown].map(([key, old]) => {
         const item = present.get(key);
         if (item) shown.set(key, item);
-        // Of a row that others have pushed to the next page nothing is known.
-        return {key, item: item ?? old, isLive: Boolean(item), isGone: !item && !neverGo && !(isCut && key > last)};
+        // Nothing is known about a row that has moved to the next page.
+        return {key, item: item ?? old, isLive: Boolean(item), isDeleted: !item && !keepsRows && !(isTruncated && key > last)};
     });
     const fresh = first.filter(([key]) => !shown.has(key)).length;
     const renew = () => {
@@ -33,21 +33,21 @@ export function steady(name, items, keyOf, {most = Infinity, isCut = false, grow
         redraw();
         focusHeading();
     };
-    const isDue = fresh > 0 || rows.some((row) => !row.isLive && !neverGo);
-    return {rows, fresh, button: isDue && h('button', {type: 'button', class: 'plain renew', onclick: renew}, fresh ? `${count(fresh)} new` : 'Refresh')};
+    const isDue = fresh > 0 || rows.some((row) => !row.isLive && !keepsRows);
+    return {rows, fresh, button: isDue && h('button', {type: 'button', class: 'plain renew', onclick: renew}, fresh ? `${formatCount(fresh)} new` : 'Refresh')};
 }
 
-export function renewAll() {
+export function resetLists() {
     lists.clear();
     document.body.style.padding = '';
 }
 
 /**
- * A finding, or a longer value, cannot wait to be asked for. The page then shifts by as much, so what
- * the pointer rests on stays there.
+ * A new finding or a longer value cannot wait for a refresh. The page then scrolls by the same distance,
+ * so the element under the pointer stays there.
  * @param {() => void} change
  */
-export function underThePointer(change) {
+export function keepPointerPosition(change) {
     const hovered = [...byId('main').querySelectorAll(':is(a, button, input, textarea, tr):hover')].at(-1);
     const before = hovered?.getBoundingClientRect().top ?? 0;
     change();

@@ -1,12 +1,12 @@
-// A key's value. It stays bytes, and is never parsed and written again.
+// This module reads, writes and shows values. A value stays bytes and is never parsed and serialised again.
 
-import {field, getBytes, noteFields, pathOf, send, unfield} from './api.js';
+import {authorHeaders, decodeHeader, encodeHeader, getBytes, pathOf, send} from './api.js';
 import {h} from './dom.js';
 import {redraw} from './signals.js';
-import {size} from './words.js';
+import {formatSize} from './words.js';
 
 /**
- * `text` is null unless it gives the same bytes again.
+ * `text` is null unless it encodes to the same bytes.
  * @typedef {{key: string, revision: number, createRevision: number, version: number, type: string, session: string, author: string,
  *     bytes: Uint8Array<ArrayBuffer>, text: string | null}} Value
  */
@@ -27,36 +27,36 @@ function asText(bytes) {
 export async function readValue(key, revision) {
     const {headers, bytes} = await getBytes(pathOf('config', key), {revision});
     return {
-        key, bytes, text: asText(bytes), type: unfield(headers.get('Content-Type')), author: unfield(headers.get('Gavel-Author')),
-        // A proxy that compresses makes the tag a weak one.
+        key, bytes, text: asText(bytes), type: decodeHeader(headers.get('Content-Type')), author: decodeHeader(headers.get('Gavel-Author')),
+        // A compressing proxy turns the tag into a weak one.
         revision: Number(headers.get('ETag')?.replace(/\D/g, '')), version: Number(headers.get('Gavel-Version')), session: headers.get('Gavel-Session') ?? '',
         createRevision: Number(headers.get('Gavel-Create-Revision')),
     };
 }
 
 /**
- * Only over what the writer has seen. Null: he saw no key. Gives the new version.
- * @param {{key: string, type: string, bytes: Uint8Array<ArrayBuffer>}} value @param {Value | null} seen
+ * Writes only if the key is still `expected`, where null means absent. Returns the new version.
+ * @param {{key: string, type: string, bytes: Uint8Array<ArrayBuffer>}} value @param {Value | null} expected
  * @param {string} reason @param {Record<string, string>} fields @returns {Promise<number>}
  */
-export async function putValue({key, type, bytes}, seen, reason, fields) {
+export async function putValue({key, type, bytes}, expected, reason, fields) {
     /** @type {Record<string, string>} */
-    const condition = seen ? {'If-Match': `"${seen.revision}"`} : {'If-None-Match': '*'};
-    return (await send('PUT', pathOf('config', key), {}, {...fields, ...condition, ...noteFields(reason), 'Content-Type': field(type)}, bytes)).version;
+    const condition = expected ? {'If-Match': `"${expected.revision}"`} : {'If-None-Match': '*'};
+    return (await send('PUT', pathOf('config', key), {}, {...fields, ...condition, ...authorHeaders(reason), 'Content-Type': encodeHeader(type)}, bytes)).version;
 }
 
-/** It is shown unasked, compared and edited. @param {Value} value @returns {value is Value & {text: string}} */
-export const isPlain = (value) => value.text !== null && value.bytes.length <= plainMax;
+/** Only such a value is shown by default, compared and edited. @param {Value} value @returns {value is Value & {text: string}} */
+export const isEditableText = (value) => value.text !== null && value.bytes.length <= plainMax;
 
 /** @param {Uint8Array} bytes */
-const dump = (bytes) => Array.from({length: Math.ceil(bytes.length / 16)}, (_, i) => {
+const hexDump = (bytes) => Array.from({length: Math.ceil(bytes.length / 16)}, (_, i) => {
     const row = [...bytes.subarray(i * 16, i * 16 + 16)];
     const digits = row.map((byte) => byte.toString(16).padStart(2, '0')).join(' ');
     return `${(i * 16).toString(16).padStart(4, '0')}  ${digits.padEnd(48)} ${row.map((byte) => byte > 31 && byte < 127 ? String.fromCharCode(byte) : '.').join('')}`;
 }).join('\n');
 
-/** Breaks JSON into lines and leaves its tokens, so numbers and repeated members stay. @param {string} text */
-function layOut(text) {
+/** Indents JSON without changing its tokens, which preserves numbers and duplicate members. @param {string} text */
+function indentJson(text) {
     let depth = 0;
     const newLine = () => `\n${'  '.repeat(Math.max(0, Math.min(depth, 16)))}`;
     return text.replace(/"(?:[^"\\]|\\.)*"|\{ *\}|\[ *\]|[{}[\],:]|[ \t\r\n]+/g, (token) => {
@@ -68,33 +68,33 @@ function layOut(text) {
     });
 }
 
-/** A link could not send the token. @param {Value} value */
-function save({key, bytes}) {
+/** The download uses a blob, because a link could not send the token. @param {Value} value */
+function download({key, bytes}) {
     const href = URL.createObjectURL(new Blob([bytes], {type: 'application/octet-stream'}));
     h('a', {href, download: key.split('/').at(-1)}).click();
     setTimeout(() => URL.revokeObjectURL(href), 60000);
 }
 
 /** @param {string} text */
-const stored = (text) => h('pre', {class: 'stored', tabindex: 0}, text.replaceAll('\r\n', '\n'));
+const preformatted = (text) => h('pre', {class: 'stored', tabindex: 0}, text.replaceAll('\r\n', '\n'));
 
 /** @type {Set<string>} */
 const opened = new Set();
 
 /** @param {Value} value */
-export function shownValue(value) {
+export function valueView(value) {
     const {key, text, type, bytes} = value;
     if (text !== null && bytes.length <= plainMax) {
-        const isLaidOut = /^application\/([^;]*\+)?json *(;|$)/i.test(type) && !text.trim().includes('\n') && text.length > 60;
-        return h('div', null, stored(isLaidOut ? layOut(text) : text),
-            h('p', {class: 'quiet'}, isLaidOut ? 'Formatted for display; stored as one line.' : text === '' ? 'The value is empty.' : text.includes('\r\n') && 'The value contains CR LF line endings.'));
+        const isIndented = /^application\/([^;]*\+)?json *(;|$)/i.test(type) && !text.trim().includes('\n') && text.length > 60;
+        return h('div', null, preformatted(isIndented ? indentJson(text) : text),
+            h('p', {class: 'quiet'}, isIndented ? 'Formatted for display; stored as one line.' : text === '' ? 'The value is empty.' : text.includes('\r\n') && 'The value contains CR LF line endings.'));
     }
     const open = () => {
         opened.add(key);
         redraw();
     };
     return h('div', null,
-        h('p', null, `${size(bytes.length)} of `, h('bdi', null, type), text === null ? ' (binary). ' : '. ',
-            h('button', {class: 'plain', onclick: () => save(value)}, 'Download'), !opened.has(key) && [' · ', h('button', {class: 'plain', onclick: open}, 'Show value')]),
-        opened.has(key) && [stored(text ?? dump(bytes.subarray(0, dumpedMax))), text === null && bytes.length > dumpedMax && h('p', {class: 'quiet'}, `Showing the first ${size(dumpedMax)}.`)]);
+        h('p', null, `${formatSize(bytes.length)} of `, h('bdi', null, type), text === null ? ' (binary). ' : '. ',
+            h('button', {class: 'plain', onclick: () => download(value)}, 'Download'), !opened.has(key) && [' · ', h('button', {class: 'plain', onclick: open}, 'Show value')]),
+        opened.has(key) && [preformatted(text ?? hexDump(bytes.subarray(0, dumpedMax))), text === null && bytes.length > dumpedMax && h('p', {class: 'quiet'}, `Showing the first ${formatSize(dumpedMax)}.`)]);
 }

@@ -3,23 +3,23 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import {asTyped, compare, toType} from '../../../api/ui/lines.js';
+import {compare, fromEditorText, toEditorText} from '../../../api/ui/lines.js';
 
 /** @param {string} letters @param {number} most @returns {string[]} */
 const texts = (letters, most) => most === 0 ? [''] : ['', ...texts(letters, most - 1).flatMap((rest) => [...letters].map((each) => each + rest))];
 
 test('a text that nobody changed keeps its bytes', () => {
-    for (const text of texts('a\r\n\ufeff', 6)) assert.equal(asTyped(text, toType(text)), text);
+    for (const text of texts('a\r\n\ufeff', 6)) assert.equal(fromEditorText(text, toEditorText(text)), text);
 });
 
 test('what is put reads as what was typed', () => {
     for (const original of texts('a\r\n', 5)) {
-        for (const typed of texts('ab\n', 4)) assert.equal(toType(asTyped(original, typed)), typed, JSON.stringify(original));
+        for (const typed of texts('ab\n', 4)) assert.equal(toEditorText(fromEditorText(original, typed)), typed, JSON.stringify(original));
     }
 });
 
 test('new lines end as their neighbours do', () => {
-    assert.equal(asTyped('\ufeffa\r\nb\nc', 'a\nx\nb\ny\nc\n'), '\ufeffa\r\nx\r\nb\ny\nc\n');
+    assert.equal(fromEditorText('\ufeffa\r\nb\nc', 'a\nx\nb\ny\nc\n'), '\ufeffa\r\nx\r\nb\ny\nc\n');
 });
 
 test('a difference has both texts', () => {
