@@ -576,8 +576,8 @@ Problem problem_of(const statemachine::Denied& denied, std::string_view identity
     json.text("reason", reason);
     if (!identity.empty()) json.text("identity", identity);
     if (denied.why == Why::no_right) {
-        json.key("missing").open('{').text("realm", name_of(denied.realm)).key("verbs").open('[');
-        for (const auto name : names_of(denied.verbs)) json.text(name);
+        json.key("missing").open('{').text("realm", realm_name(denied.realm)).key("verbs").open('[');
+        for (const auto name : verb_names_of(denied.verbs)) json.text(name);
         json.close(']').text(denied.is_prefix ? "prefix" : "name", denied.name).close('}');
     }
     return {ProblemCode::forbidden, std::move(detail), ',' + json.take()};

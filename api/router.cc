@@ -531,7 +531,7 @@ void dispatch(const CallPtr& call) {
         if (const auto problem = prepare(*call, table[i], *captured)) {
             return respond(call, *problem);
         }
-        return admit_request(call, table[i], handle);
+        return admit_request(call, table[i], dispatch_to_handler);
     }
     refuse_path(call);
 }

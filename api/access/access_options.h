@@ -9,30 +9,31 @@
 
 namespace gavel::api {
 
-// One line of the audit. The texts live only as long as the call, and `target` may hold anything
-// that a client sent.
+// One record of the audit log. The views are valid only during the callback, and `target` may
+// contain anything that a client sent.
 struct AuditRecord {
-    std::string_view event{};     // refusal, operator, write or anonymous
-    std::string_view identity{};  // Empty: its proof did not count.
+    std::string_view event{};     // This is "refusal", "operator", "write" or "anonymous".
+    std::string_view identity{};  // This is empty if the credentials were invalid.
     std::string_view proof{};
     std::string_view address{};
     std::string_view request_id{};
     std::string_view method{};
     std::string_view target{};
-    std::string_view subject{};  // The keys and locks of a write, or what was made.
+    std::string_view subject{};  // This names the keys and locks of a write, or what it created.
     unsigned status{};
-    std::string_view reason{};  // Of a refusal.
+    std::string_view reason{};  // This says why the request was denied.
 };
 
-// What a member decides about access by itself. The functions are called on HTTP threads, and must
-// not block.
+// The access settings that are local to one member. The callbacks run on HTTP threads and must not
+// block.
 struct AccessOptions {
     bool peers_need_tls{};
     bool audits_writes{};
-    std::vector<std::string> proxies{};  // Whose X-Forwarded-For is believed: addresses or ranges.
+    // X-Forwarded-For is trusted only from these addresses or ranges.
+    std::vector<std::string> proxies{};
 
     std::function<void(const AuditRecord&)> audit{};
-    // True: what would be audited is refused.
+    // While this returns true, the member rejects the requests that it would audit.
     std::function<bool()> audit_stops_service{};
     std::function<std::vector<Alarm>()> alarms{};
 };

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/access/words.h"
+#include "api/access/permission_names.h"
 #include "api/numbers.h"
 #include "api/resources/resources.h"
 #include "base/complete.h"
@@ -26,32 +26,33 @@ constexpr std::array<std::pair<std::string_view, std::uint64_t Allowance::*>, 5>
      {"waits", &Allowance::waits},
      {"streams", &Allowance::streams}}};
 
-Result<std::vector<JsonField>, Problem> elements_of(const JsonField& field, std::size_t most) {
+Result<std::vector<JsonField>, Problem> parse_elements(const JsonField& field, std::size_t limit) {
     if (field.kind != JsonField::Kind::array) return bad_field(field.name, "must be an array");
-    auto elements = parse_json_array(field.raw, most);
+    auto elements = parse_json_array(field.raw, limit);
     if (!elements) return bad_field(field.name, elements.error().why);
     return *std::move(elements);
 }
 
-// Each once, in the order in which they first stand.
+// Parses an array of strings, and keeps only the first occurrence of each.
 template <class Check>
-Result<std::vector<std::string>, Problem> texts_of(const JsonField& field, Check check) {
-    const auto elements = elements_of(field, statemachine::listed_per_identity_max);
+Result<std::vector<std::string>, Problem> parse_unique_strings(const JsonField& field,
+                                                               Check check) {
+    const auto elements = parse_elements(field, statemachine::listed_per_identity_max);
     if (!elements) return elements.error();
-    std::vector<std::string> texts;
+    std::vector<std::string> strings;
     for (const JsonField& element : *elements) {
         if (element.kind != JsonField::Kind::text)
             return bad_field(field.name, "must be an array of strings");
         std::string text = element.text;
-        if (const auto unfit = check(text)) return bad_field(field.name, unfit->why);
-        if (std::ranges::count(texts, text) == 0) texts.push_back(std::move(text));
+        if (const auto invalid = check(text)) return bad_field(field.name, invalid->why);
+        if (std::ranges::count(strings, text) == 0) strings.push_back(std::move(text));
     }
-    return texts;
+    return strings;
 }
 
-// Also folds a DNS name to lower case, as certificates are looked up.
+// This also converts a DNS name to lower case, which is the form used for lookups.
 std::optional<Unfit> check_certificate_name(std::string& name) {
-    if (auto unfit = check_label(name)) return unfit;
+    if (auto invalid = check_label(name)) return invalid;
     if (name.starts_with("dns:")) name = lower(name);
     for (const std::string_view kind : {"uri:", "dns:", "cn:"}) {
         if (name.starts_with(kind) && name.size() > kind.size()) return std::nullopt;
@@ -64,48 +65,49 @@ std::optional<Unfit> check_rule_name(std::string_view name) {
     if (name.ends_with('*'))
         return Unfit{
             R"(wildcards are not supported; "app/" covers everything under app, and "" covers everything)"};
-    if (auto unfit = check_prefix(name)) return unfit;
+    if (auto invalid = check_prefix(name)) return invalid;
     return check_name(name.substr(0, name.size() - (name.ends_with('/') ? 1 : 0)));
 }
 
-std::optional<Problem> add_verb(const JsonField& word, statemachine::Rule& rule) {
-    const statemachine::Verbs possible = verbs_of(rule.realm);
+std::optional<Problem> add_verb(const JsonField& verb_name, statemachine::Rule& rule) {
+    const statemachine::Verbs valid_verbs = verbs_of(rule.realm);
     const statemachine::Verbs named =
-        word.kind == JsonField::Kind::text ? verb_called(word.text) : 0;
-    if ((named & possible) == 0) {
-        return bad_field("rules", "a verb for " + std::string(word_of(rule.realm)) + " must be " +
-                                      any_of_words(possible));
+        verb_name.kind == JsonField::Kind::text ? parse_verb(verb_name.text) : 0;
+    if ((named & valid_verbs) == 0) {
+        return bad_field("rules", "a verb for " + std::string(realm_name(rule.realm)) +
+                                      " must be " + describe_verbs(valid_verbs));
     }
     rule.verbs |= named;
     return std::nullopt;
 }
 
 Result<statemachine::Rule, Problem> parse_rule(const JsonField& element) {
-    const Problem misshapen = bad_field(
+    const Problem malformed = bad_field(
         "rules",
         R"(each rule must be {"config": NAME, "allow": [VERB, …]}, the same with "locks", or {"members": VERB})");
     const auto fields = parse_json_object(element.raw);
-    if (!fields || fields->empty()) return misshapen;
+    if (!fields || fields->empty()) return malformed;
     const bool begins_with_verbs = fields->front().name == "allow";
     const JsonField& target = begins_with_verbs ? fields->back() : fields->front();
     const JsonField& allowed = begins_with_verbs ? fields->front() : fields->back();
-    const auto realm = realm_called(target.name);
-    if (!realm || target.kind != JsonField::Kind::text) return misshapen;
+    const auto realm = parse_realm(target.name);
+    if (!realm || target.kind != JsonField::Kind::text) return malformed;
     statemachine::Rule rule{.realm = *realm};
     if (rule.realm == Realm::members) {
-        if (fields->size() != 1) return misshapen;
-        // Plans and answers of changes show the members anyway.
+        if (fields->size() != 1) return malformed;
+        // Write implies read, because the responses to membership changes list the members anyway.
         rule.verbs = statemachine::verb::read;
         if (auto problem = add_verb(target, rule)) return *std::move(problem);
         return rule;
     }
-    if (fields->size() != 2 || allowed.name != "allow") return misshapen;
-    if (const auto unfit = check_rule_name(target.text)) return bad_field(target.name, unfit->why);
+    if (fields->size() != 2 || allowed.name != "allow") return malformed;
+    if (const auto invalid = check_rule_name(target.text))
+        return bad_field(target.name, invalid->why);
     rule.name = target.text;
-    const auto words = elements_of(allowed, 16);
-    if (!words) return words.error();
-    for (const JsonField& word : *words) {
-        if (auto problem = add_verb(word, rule)) return *std::move(problem);
+    const auto verb_names = parse_elements(allowed, 16);
+    if (!verb_names) return verb_names.error();
+    for (const JsonField& verb_name : *verb_names) {
+        if (auto problem = add_verb(verb_name, rule)) return *std::move(problem);
     }
     if (rule.verbs == 0) return bad_field("allow", "must not be empty");
     if ((rule.verbs & statemachine::verb::backup) != 0 && !rule.name.empty()) {
@@ -115,30 +117,31 @@ Result<statemachine::Rule, Problem> parse_rule(const JsonField& element) {
     return rule;
 }
 
-std::optional<Problem> read_allowance(const JsonField& field, Allowance& into) {
+std::optional<Problem> parse_allowance(const JsonField& field, Allowance& allowance) {
     static_assert(fields_of<Allowance> == allowance_fields.size());
-    const auto bounds = parse_json_object(field.raw);
-    if (!bounds) return bad_field("limits", "must be an object");
-    for (const JsonField& bound : *bounds) {
+    const auto limits = parse_json_object(field.raw);
+    if (!limits) return bad_field("limits", "must be an object");
+    for (const JsonField& limit : *limits) {
         const auto* known = std::ranges::find_if(
-            allowance_fields, [&](const auto& one) { return one.first == bound.name; });
+            allowance_fields, [&](const auto& entry) { return entry.first == limit.name; });
         if (known == allowance_fields.end()) {
             return bad_field(
-                bound.name,
+                limit.name,
                 "unknown limit; valid limits: rate, sessions, idempotency_keys, waits, streams");
         }
-        const auto number = parse_number(bound.raw);
+        const auto number = parse_number(limit.raw);
         if (!number || *number == 0 || *number > allowance_max) {
-            return bad_field(bound.name,
+            return bad_field(limit.name,
                              "must be an integer from 1 to " + std::to_string(allowance_max));
         }
-        into.*known->second = *number;
+        allowance.*known->second = *number;
     }
     return std::nullopt;
 }
 
-// Without the name and the revision, which a document that was read has.
-Result<std::vector<JsonField>, Problem> own_fields(const std::string& name, std::string_view body) {
+// Omits the name and the revision, so that a client can send back a document that it has read.
+Result<std::vector<JsonField>, Problem> parse_writable_fields(const std::string& name,
+                                                              std::string_view body) {
     auto fields = parse_json_object(body);
     if (!fields) return Problem{ProblemCode::malformed_body, "the body " + fields.error().why};
     for (const JsonField& field : *fields) {
@@ -154,10 +157,12 @@ Result<std::vector<JsonField>, Problem> own_fields(const std::string& name, std:
 }  // namespace
 
 std::optional<Unfit> check_access_name(std::string_view name) {
-    const auto is_plain = [](char c) { return is_digit(c) || (c >= 'a' && c <= 'z'); };
-    const auto fits = [&](char c) { return is_plain(c) || c == '-' || c == '_' || c == '.'; };
+    const auto is_alphanumeric = [](char c) { return is_digit(c) || (c >= 'a' && c <= 'z'); };
+    const auto is_allowed = [&](char c) {
+        return is_alphanumeric(c) || c == '-' || c == '_' || c == '.';
+    };
     if (!name.empty() && name.size() <= statemachine::access_name_bytes_max &&
-        is_plain(name.front()) && std::ranges::all_of(name, fits)) {
+        is_alphanumeric(name.front()) && std::ranges::all_of(name, is_allowed)) {
         return std::nullopt;
     }
     return Unfit{
@@ -167,7 +172,7 @@ std::optional<Unfit> check_access_name(std::string_view name) {
 
 Result<statemachine::Policy, Problem> parse_policy(const std::string& name, std::string_view body) {
     static_assert(fields_of<statemachine::Policy> == 4);
-    const auto fields = own_fields(name, body);
+    const auto fields = parse_writable_fields(name, body);
     if (!fields) return fields.error();
     statemachine::Policy policy{.name = name};
     for (const JsonField& field : *fields) {
@@ -179,7 +184,7 @@ Result<statemachine::Policy, Problem> parse_policy(const std::string& name, std:
         }
         if (field.name != "rules")
             return bad_field(field.name, "unknown field; valid fields: rules, operator");
-        const auto elements = elements_of(field, statemachine::rules_per_policy_max);
+        const auto elements = parse_elements(field, statemachine::rules_per_policy_max);
         if (!elements) return elements.error();
         for (const JsonField& element : *elements) {
             auto rule = parse_rule(element);
@@ -193,19 +198,19 @@ Result<statemachine::Policy, Problem> parse_policy(const std::string& name, std:
 Result<statemachine::Identity, Problem> parse_identity(const std::string& name,
                                                        std::string_view body) {
     static_assert(fields_of<statemachine::Identity> == 6);
-    const auto fields = own_fields(name, body);
+    const auto fields = parse_writable_fields(name, body);
     if (!fields) return fields.error();
     statemachine::Identity identity{.name = name};
     for (const JsonField& field : *fields) {
         if (field.name == "limits") {
-            if (auto problem = read_allowance(field, identity.allowance))
+            if (auto problem = parse_allowance(field, identity.allowance))
                 return *std::move(problem);
         } else if (field.name == "policies" || field.name == "certificates") {
             const bool are_policies = field.name == "policies";
-            auto texts = are_policies ? texts_of(field, check_access_name)
-                                      : texts_of(field, check_certificate_name);
-            if (!texts) return texts.error();
-            (are_policies ? identity.policies : identity.certificates) = *std::move(texts);
+            auto strings = are_policies ? parse_unique_strings(field, check_access_name)
+                                        : parse_unique_strings(field, check_certificate_name);
+            if (!strings) return strings.error();
+            (are_policies ? identity.policies : identity.certificates) = *std::move(strings);
         } else {
             return bad_field(field.name,
                              "unknown field; valid fields: policies, certificates, limits");
@@ -219,8 +224,8 @@ void write_rule(JsonWriter& json, const statemachine::Rule& rule) {
     if (rule.realm == Realm::members) {
         json.text("members", (rule.verbs & statemachine::verb::write) != 0 ? "write" : "read");
     } else {
-        json.text(word_of(rule.realm), rule.name).key("allow").open('[');
-        for (const auto word : words_of(rule.verbs)) json.text(word);
+        json.text(realm_name(rule.realm), rule.name).key("allow").open('[');
+        for (const auto verb_name : verb_names_of(rule.verbs)) json.text(verb_name);
         json.close(']');
     }
     json.close('}');
@@ -242,8 +247,8 @@ void write_document(JsonWriter& json, const statemachine::Identity& identity) {
     json.close(']').key("certificates").open('[');
     for (const auto& certificate : identity.certificates) json.text(certificate);
     json.close(']').key("limits").open('{');
-    for (const auto& [name, bound] : allowance_fields) {
-        if (identity.allowance.*bound != 0) json.number(name, identity.allowance.*bound);
+    for (const auto& [name, limit] : allowance_fields) {
+        if (identity.allowance.*limit != 0) json.number(name, identity.allowance.*limit);
     }
     json.close('}').number("revision", identity.revision).close('}');
 }

@@ -9,10 +9,11 @@
 #include "base/result.h"
 #include "statemachine/access/records.h"
 
-// Policies and identities as JSON. What is written can be read again.
+// These functions convert policies and identities to and from JSON. The parsers accept what the
+// writers produce.
 namespace gavel::api {
 
-// Of an identity or a policy.
+// Validates the name of an identity or a policy.
 std::optional<Unfit> check_access_name(std::string_view name);
 
 Result<statemachine::Policy, Problem> parse_policy(const std::string& name, std::string_view body);

@@ -11,20 +11,21 @@
 namespace gavel::api {
 namespace {
 
-// An IPv4 address stands in it as IPv6 maps it (RFC 4291, section 2.5.5.2).
+// An IPv4 address is stored as an IPv4-mapped IPv6 address (RFC 4291, section 2.5.5.2).
 struct AddressRange {
     std::array<unsigned char, 16> bytes{};
     std::size_t bits = 128;
 
-    bool contains(const AddressRange& one) const {
+    bool contains(const AddressRange& candidate) const {
         for (std::size_t bit = 0; bit < bits; ++bit) {
-            if (((bytes[bit / 8] ^ one.bytes[bit / 8]) & (0x80U >> bit % 8)) != 0) return false;
+            if (((bytes[bit / 8] ^ candidate.bytes[bit / 8]) & (0x80U >> bit % 8)) != 0)
+                return false;
         }
         return true;
     }
 };
 
-std::optional<AddressRange> range_from(std::string_view text) {
+std::optional<AddressRange> parse_address_range(std::string_view text) {
     const std::size_t slash = text.find('/');
     const std::string host(text.substr(0, slash));
     AddressRange range;
@@ -38,27 +39,27 @@ std::optional<AddressRange> range_from(std::string_view text) {
     return range;
 }
 
-bool is_proxy(std::span<const std::string> proxies, std::string_view address) {
-    const auto one = range_from(address);
-    return one && std::ranges::any_of(proxies, [&](const std::string& listed) {
-               const auto range = range_from(listed);
-               return range && range->contains(*one);
+bool is_trusted_proxy(std::span<const std::string> proxies, std::string_view address) {
+    const auto candidate = parse_address_range(address);
+    return candidate && std::ranges::any_of(proxies, [&](const std::string& listed) {
+               const auto range = parse_address_range(listed);
+               return range && range->contains(*candidate);
            });
 }
 
 }  // namespace
 
-bool is_address_range(std::string_view text) { return range_from(text).has_value(); }
+bool is_address_range(std::string_view text) { return parse_address_range(text).has_value(); }
 
-std::string client_behind(std::span<const std::string> proxies, std::string peer,
-                          std::string_view forwarded_for) {
-    while (!forwarded_for.empty() && is_proxy(proxies, peer)) {
+std::string forwarded_client(std::span<const std::string> proxies, std::string peer,
+                             std::string_view forwarded_for) {
+    while (!forwarded_for.empty() && is_trusted_proxy(proxies, peer)) {
         const std::size_t comma = forwarded_for.rfind(',');
         std::string_view last = forwarded_for.substr(comma + 1);
         forwarded_for = forwarded_for.substr(0, comma == std::string_view::npos ? 0 : comma);
         last.remove_prefix(std::min(last.find_first_not_of(' '), last.size()));
         last = last.substr(0, last.find_last_not_of(' ') + 1);
-        if (last.find('/') != std::string_view::npos || !range_from(last)) break;
+        if (last.find('/') != std::string_view::npos || !parse_address_range(last)) break;
         peer = last;
     }
     return peer;

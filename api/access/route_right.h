@@ -6,17 +6,20 @@
 
 namespace gavel::api {
 
-// What a route demands before its resource runs. The resource may demand more once it has read the
-// request. A route that names nothing is the operators'.
+// The right that a route requires before its handler runs. The handler may require more once it has
+// parsed the request. The default admits only operators.
 struct RouteRight {
-    enum class Way : std::uint8_t {
-        needs,      // The other fields say what, on the name in the path.
-        confirmed,  // Likewise, by the newest state: no command judges what this route does.
-        lets_go,    // The owner of a session needs no right, and no limit holds it up.
-        caller,     // A token must not be wrong. The resource or the command names the needs.
-        open        // Anybody.
+    enum class Mode : std::uint8_t {
+        needs,  // The other fields give the right that is required on the name in the path.
+        // This is like `needs`, but checks the latest state, because no command authorises the
+        // route later.
+        confirmed,
+        releases,  // The owner of a session needs no right, and no limit delays it.
+        // A token must be valid. The handler or the command determines the required rights.
+        caller,
+        open  // Every client is allowed.
     };
-    Way way{};
+    Mode mode{};
     statemachine::Need::Kind kind{};
     statemachine::Realm realm{};
     statemachine::Verbs verbs{};
@@ -24,29 +27,30 @@ struct RouteRight {
 
 namespace route_rights {
 
-using Way = RouteRight::Way;
+using Mode = RouteRight::Mode;
 using Extent = statemachine::Need::Kind;
 using statemachine::Realm;
 namespace verb = statemachine::verb;
 
-inline constexpr RouteRight anybody{Way::open, Extent::some};
-inline constexpr RouteRight any_caller{Way::caller, Extent::some};
-inline constexpr RouteRight lets_go{Way::lets_go, Extent::some};
-inline constexpr RouteRight uses_sessions{Way::needs, Extent::sessions};
-inline constexpr RouteRight reads_key{Way::needs, Extent::name, Realm::config, verb::read};
-inline constexpr RouteRight writes_key{Way::needs, Extent::name, Realm::config, verb::write};
-inline constexpr RouteRight reads_schemas{Way::needs, Extent::some, Realm::config,
+inline constexpr RouteRight public_access{Mode::open, Extent::some};
+inline constexpr RouteRight any_caller{Mode::caller, Extent::some};
+inline constexpr RouteRight releases{Mode::releases, Extent::some};
+inline constexpr RouteRight uses_sessions{Mode::needs, Extent::sessions};
+inline constexpr RouteRight reads_key{Mode::needs, Extent::name, Realm::config, verb::read};
+inline constexpr RouteRight writes_key{Mode::needs, Extent::name, Realm::config, verb::write};
+inline constexpr RouteRight reads_schemas{Mode::needs, Extent::some, Realm::config,
                                           verb::read | verb::schema};
-inline constexpr RouteRight sets_schema{Way::needs, Extent::prefix, Realm::config, verb::schema};
-inline constexpr RouteRight reads_quotas{Way::needs, Extent::some, Realm::config,
+inline constexpr RouteRight sets_schema{Mode::needs, Extent::prefix, Realm::config, verb::schema};
+inline constexpr RouteRight reads_quotas{Mode::needs, Extent::some, Realm::config,
                                          verb::read | verb::quota};
-inline constexpr RouteRight sets_quota{Way::needs, Extent::prefix, Realm::config, verb::quota};
-inline constexpr RouteRight backs_up{Way::needs, Extent::prefix, Realm::config, verb::backup};
-inline constexpr RouteRight acquires{Way::needs, Extent::name, Realm::locks, verb::acquire};
-inline constexpr RouteRight reads_members{Way::needs, Extent::name, Realm::members, verb::read};
-inline constexpr RouteRight writes_members{Way::needs, Extent::name, Realm::members, verb::write};
-inline constexpr RouteRight steers{Way::confirmed, Extent::name, Realm::members, verb::write};
-inline constexpr RouteRight joins{Way::needs, Extent::joining, Realm::members, verb::write};
+inline constexpr RouteRight sets_quota{Mode::needs, Extent::prefix, Realm::config, verb::quota};
+inline constexpr RouteRight backs_up{Mode::needs, Extent::prefix, Realm::config, verb::backup};
+inline constexpr RouteRight acquires{Mode::needs, Extent::name, Realm::locks, verb::acquire};
+inline constexpr RouteRight reads_members{Mode::needs, Extent::name, Realm::members, verb::read};
+inline constexpr RouteRight writes_members{Mode::needs, Extent::name, Realm::members, verb::write};
+inline constexpr RouteRight controls_cluster{Mode::confirmed, Extent::name, Realm::members,
+                                             verb::write};
+inline constexpr RouteRight joins{Mode::needs, Extent::joining, Realm::members, verb::write};
 
 }  // namespace route_rights
 

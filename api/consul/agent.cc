@@ -8,31 +8,31 @@ bool Agent::add(const std::string& id, Service service, const Checks& checks,
                 bool replaces_checks) {
     const std::lock_guard guard(mutex_);
     const auto new_checks = std::ranges::count_if(
-        checks, [this](const auto& one) { return !checks_.contains(one.first); });
-    const auto is_replaced = [&](const auto& one) {
-        return replaces_checks && one.second.service == id && !checks.contains(one.first);
+        checks, [this](const auto& entry) { return !checks_.contains(entry.first); });
+    const auto is_replaced = [&](const auto& entry) {
+        return replaces_checks && entry.second.service == id && !checks.contains(entry.first);
     };
-    const auto staying = std::ssize(checks_) - std::ranges::count_if(checks_, is_replaced);
+    const auto remaining = std::ssize(checks_) - std::ranges::count_if(checks_, is_replaced);
     if (!services_.contains(id) && services_.size() == entries_max) return false;
-    if (static_cast<std::size_t>(staying + new_checks) > entries_max) return false;
+    if (static_cast<std::size_t>(remaining + new_checks) > entries_max) return false;
     services_.insert_or_assign(id, std::move(service));
     std::erase_if(checks_, is_replaced);
-    for (const auto& [check_id, check] : checks) keep(check_id, check);
+    for (const auto& [check_id, check] : checks) store_check(check_id, check);
     return true;
 }
 
 bool Agent::add(const std::string& id, Check check) {
     const std::lock_guard guard(mutex_);
     if (!checks_.contains(id) && checks_.size() == entries_max) return false;
-    keep(id, std::move(check));
+    store_check(id, std::move(check));
     return true;
 }
 
-// A check that is registered again stands as it was last reported.
-void Agent::keep(const std::string& id, Check check) {
-    if (const auto before = checks_.find(id); before != checks_.end()) {
-        check.status = before->second.status;
-        check.output = before->second.output;
+// A check that is registered again keeps its last reported status.
+void Agent::store_check(const std::string& id, Check check) {
+    if (const auto previous = checks_.find(id); previous != checks_.end()) {
+        check.status = previous->second.status;
+        check.output = previous->second.output;
     }
     checks_.insert_or_assign(id, std::move(check));
 }
@@ -40,7 +40,7 @@ void Agent::keep(const std::string& id, Check check) {
 void Agent::remove_service(const std::string& id) {
     const std::lock_guard guard(mutex_);
     if (services_.erase(id) != 0)
-        std::erase_if(checks_, [&](const auto& one) { return one.second.service == id; });
+        std::erase_if(checks_, [&](const auto& entry) { return entry.second.service == id; });
 }
 
 void Agent::remove_check(const std::string& id) {
@@ -72,11 +72,12 @@ std::size_t Agent::size() const {
     return services_.size() + checks_.size();
 }
 
-std::chrono::milliseconds Agent::silence(bool knows_leader, Time now) {
+std::chrono::milliseconds Agent::time_without_leader(bool knows_leader, Time now) {
     using std::chrono::milliseconds;
     if (!knows_leader)
-        return std::max(std::chrono::ceil<milliseconds>(now - led_at_.load()), milliseconds(1));
-    led_at_ = now;
+        return std::max(std::chrono::ceil<milliseconds>(now - leader_seen_at_.load()),
+                        milliseconds(1));
+    leader_seen_at_ = now;
     return milliseconds(0);
 }
 

@@ -10,13 +10,14 @@
 
 namespace gavel::api::consul {
 
-// What a Consul agent keeps for itself. Programs register their services beside their real work,
-// and read them back. Gavel runs no check and tells no other member. Shared by the HTTP threads.
+// The local state of a Consul agent. Programs register their services in addition to their real
+// work, and read them back. Gavel neither runs the checks nor replicates them. The server owns it,
+// and all HTTP threads share it.
 class Agent {
 public:
     using Time = std::chrono::steady_clock::time_point;
 
-    static constexpr std::size_t entries_max = 256;  // Of services, and of checks.
+    static constexpr std::size_t entries_max = 256;  // Services and checks each have this limit.
     static constexpr std::size_t entry_bytes_max = 8U << 10U;
 
     struct Service {
@@ -34,36 +35,36 @@ public:
         std::string status{};
         std::string notes{};
         std::string output{};
-        std::string service{};  // Its id; empty: the check is of the node.
+        std::string service{};  // This is the service's ID, or empty for a check of the node.
         std::string type{};
     };
-    // By id.
+    // Both maps are keyed by ID.
     using Services = std::map<std::string, Service>;
     using Checks = std::map<std::string, Check>;
 
-    // False: there is no room, and nothing was done.
+    // These return false, and change nothing, if a limit would be exceeded.
     [[nodiscard]] bool add(const std::string& id, Service service, const Checks& checks,
                            bool replaces_checks);
     [[nodiscard]] bool add(const std::string& id, Check check);
-    void remove_service(const std::string& id);  // With its checks.
+    void remove_service(const std::string& id);  // This also removes the service's checks.
     void remove_check(const std::string& id);
-    // False: there is no such check with a TTL.
+    // Returns false if no TTL check has this ID.
     [[nodiscard]] bool report(const std::string& id, std::string status, std::string output);
 
     Services services() const;
     Checks checks() const;
-    std::size_t size() const;  // Of both.
+    std::size_t size() const;  // This counts services and checks.
 
-    // Since a request last found a leader.
-    std::chrono::milliseconds silence(bool knows_leader, Time now);
+    // Returns the time since a request last found a leader.
+    std::chrono::milliseconds time_without_leader(bool knows_leader, Time now);
 
 private:
-    void keep(const std::string& id, Check check);
+    void store_check(const std::string& id, Check check);
 
     mutable std::mutex mutex_;
     Services services_;
     Checks checks_;
-    std::atomic<Time> led_at_ = std::chrono::steady_clock::now();
+    std::atomic<Time> leader_seen_at_ = std::chrono::steady_clock::now();
 };
 
 }  // namespace gavel::api::consul

@@ -2,43 +2,52 @@
 
 #include <functional>
 
-#include "api/consul/wishes.h"
-#include "api/watch/watch_filter.h"
+#include "api/consul/request.h"
+#include "api/consul/responses.h"
+#include "core/watch/watch_filter.h"
 #include "statemachine/machine.h"
 
-// Blocking queries: a read that is held until its result has changed since an index.
+// This file implements Consul's blocking queries: reads that wait until their result has changed
+// since an index.
 namespace gavel::api::consul {
 
 struct Indexes {
-    statemachine::Revision told{};     // X-Consul-Index. It never goes back.
-    statemachine::Revision changed{};  // The result is the same ever since; not above `told`.
+    statemachine::Revision reported{};  // This is sent as X-Consul-Index, and never decreases.
+    // The result has not changed since this index, which is at most `reported`.
+    statemachine::Revision changed{};
 };
 
-struct Done {
-    std::function<void(Response)> answer{};  // It adds the index.
-    std::function<void()> lacks_room{};      // Instead of that. None: the answer waits for room.
+struct ResponseSink {
+    std::function<void(Response)> send{};  // This adds the index and sends the response.
+    // This is called instead if the response budget is exhausted. If it is unset, the response
+    // waits.
+    std::function<void()> on_budget_exhausted{};
 };
-// On the HTTP thread.
-using Answering = std::function<void(const CallPtr& call, const Done& done)>;
+// A responder runs on the HTTP thread.
+using Responder = std::function<void(const CallPtr& call, const ResponseSink& sink)>;
 
-// Its functions run on the core thread.
-struct Question {
-    // What can change the result. Without any name the state is looked at four times a second.
-    WatchFilter filter{};
-    bool is_a_list = true;  // Other rights then show other entries, so they raise the index.
-    std::function<bool(const statemachine::Machine&)> is_large{};  // None: never.
+// Describes one blocking query. Its functions run on the core thread.
+struct BlockingQuery {
+    // These changes can affect the result. If the filter has no names, the state is polled four
+    // times a second.
+    core::WatchFilter filter{};
+    // The entries of a list depend on the caller's rights, so a change of rights raises its index.
+    bool is_list = true;
+    // If this is unset, the result is never large.
+    std::function<bool(const statemachine::Machine&)> is_large{};
     std::function<Indexes(const statemachine::Machine&)> indexes{};
-    std::function<Answering(const statemachine::Machine&)> take{};
+    std::function<Responder(const statemachine::Machine&)> read_result{};
 };
 
-// `render` makes an answer of about so many bytes.
-Answering rendered(std::size_t bytes, std::function<Response(const Call&)> render);
+// Returns a responder that calls `render`, whose response has roughly `bytes` bytes.
+Responder make_responder(std::size_t bytes, std::function<Response(const Call&)> render);
 
-void answer_blocking(const CallPtr& call, const ReadWish& wish, Question question);
+void run_blocking_query(const CallPtr& call, const ReadParameters& read_params,
+                        BlockingQuery blocking);
 
-// None: the query is wrong, and the call is answered.
-std::optional<ReadWish> wish_or_refuse(const CallPtr& call);
-// Consul sends the fields of a query with these errors, too.
-void refuse_query(const CallPtr& call, const Refusal& refusal);
+// If the parameters are invalid, this sends the error and returns nothing.
+std::optional<ReadParameters> read_parameters_or_fail(const CallPtr& call);
+// Consul sends the headers of a blocking query with these errors, too.
+void send_query_error(const CallPtr& call, const ErrorReply& error);
 
 }  // namespace gavel::api::consul

@@ -33,17 +33,17 @@ void write_entry(JsonWriter& json, const statemachine::Session& session) {
     json.number("CreateIndex", session.id).number("ModifyIndex", session.id).close('}');
 }
 
-std::optional<Refusal> unfit_key(std::string_view key) {
-    const auto unfit = check_prefix(key);
-    if (!unfit) return std::nullopt;
-    return Refusal{400, "Invalid key: " + unfit->why};
+std::optional<ErrorReply> validate_key(std::string_view key) {
+    const auto invalid = check_prefix(key);
+    if (!invalid) return std::nullopt;
+    return ErrorReply{400, "Invalid key: " + invalid->why};
 }
 
 void set_value(const Call& call, statemachine::ConsulOperation& operation, std::string_view value) {
     const auto first = value.find_first_not_of(" \t\r\n");
     const bool has_brackets =
         first != std::string::npos && (value[first] == '{' || value[first] == '[');
-    // Elsewhere a bare number stays text: readers of JSON would round a long one.
+    // Without a schema a bare number stays text, because JSON parsers would round a long one.
     const bool has_schema =
         SchemaBook::governing(call.services.gateway.schemas(), operation.key) != nullptr;
     if ((has_brackets || has_schema) && is_json(value) && numbers_are_readable(value)) {
@@ -56,15 +56,15 @@ void set_value(const Call& call, statemachine::ConsulOperation& operation, std::
     operation.value = Bytes(value);
 }
 
-statemachine::SessionId session_named(std::string_view uuid) {
+statemachine::SessionId session_id_or_unknown(std::string_view uuid) {
     if (uuid.empty()) return 0;
-    const auto id = session_in(uuid);
+    const auto id = parse_session_uuid(uuid);
     return id ? *id : statemachine::unknown_session;
 }
 
-std::string why_no_session(std::string_view uuid) {
+std::string missing_session_message(std::string_view uuid) {
     if (uuid.empty()) return "missing session";
-    const auto id = session_in(uuid);
+    const auto id = parse_session_uuid(uuid);
     return id ? "invalid session " + go_quoted(uuid) : id.error().why;
 }
 

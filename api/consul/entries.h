@@ -3,26 +3,26 @@
 #include <optional>
 #include <string>
 
-#include "api/consul/answers.h"
+#include "api/consul/responses.h"
 #include "api/json/json.h"
 #include "statemachine/commands.h"
 #include "statemachine/state.h"
 
-// Keys and sessions between Consul's API and the state.
+// These functions convert keys and sessions between Consul's API and the state machine.
 namespace gavel::api::consul {
 
 void write_entry(JsonWriter& json, const statemachine::KeyValue& key, bool with_value);
 void write_entry(JsonWriter& json, const statemachine::Session& session);
 
-// Consul takes any bytes for the name of a key, and Gavel does not.
-std::optional<Refusal> unfit_key(std::string_view key);
+// Consul accepts any bytes in a key, but Gavel does not.
+std::optional<ErrorReply> validate_key(std::string_view key);
 
-// Consul has no types, so the value gets the one that it looks like.
+// Consul has no content types, so the type is inferred from the value.
 void set_value(const Call& call, statemachine::ConsulOperation& operation, std::string_view value);
 
-// 0 for none, and unknown_session for what names none.
-statemachine::SessionId session_named(std::string_view uuid);
-// Why a lock found no session under that name.
-std::string why_no_session(std::string_view uuid);
+// Returns 0 for an empty text, and unknown_session for a text that identifies no session.
+statemachine::SessionId session_id_or_unknown(std::string_view uuid);
+// Returns Consul's message for a lock operation whose session was not found.
+std::string missing_session_message(std::string_view uuid);
 
 }  // namespace gavel::api::consul

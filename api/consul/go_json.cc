@@ -10,13 +10,13 @@ namespace {
 
 constexpr std::size_t list_elements_max = 1'024;
 
-std::string_view without_blanks(std::string_view json) {
-    constexpr std::string_view blanks = " \t\r\n";
-    json.remove_prefix(std::min(json.find_first_not_of(blanks), json.size()));
-    return json.substr(0, json.find_last_not_of(blanks) + 1);
+std::string_view trim_json(std::string_view json) {
+    constexpr std::string_view whitespace = " \t\r\n";
+    json.remove_prefix(std::min(json.find_first_not_of(whitespace), json.size()));
+    return json.substr(0, json.find_last_not_of(whitespace) + 1);
 }
 
-// Of valid JSON.
+// The text must be valid JSON.
 std::string_view kind_of(std::string_view json) {
     switch (json.front()) {
         case '{':
@@ -33,8 +33,8 @@ std::string_view kind_of(std::string_view json) {
     }
 }
 
-// Brackets and quotes are left open at its end.
-bool is_cut_short(std::string_view json) {
+// Returns whether the text ends inside brackets or quotes.
+bool is_truncated(std::string_view json) {
     std::ptrdiff_t depth = 0;
     bool in_string = false;
     for (std::size_t at = 0; at < json.size(); ++at) {
@@ -47,7 +47,7 @@ bool is_cut_short(std::string_view json) {
     return in_string || depth > 0;
 }
 
-// Takes the string that `json` begins with.
+// Moves the string at the start of `json` to `out`, with Go's escapes.
 void copy_string(std::string_view& json, std::string& out) {
     out += '"';
     std::size_t at = 1;
@@ -76,31 +76,31 @@ void copy_string(std::string_view& json, std::string& out) {
 
 GoObject::GoObject(std::string_view json, std::string_view type, std::string path)
     : path_(std::move(path)) {
-    fault_ = go_fault_of(json, '{', type);
-    if (fault_ || is_json_null(json)) return;
+    error_ = go_json_error(json, '{', type);
+    if (error_ || is_json_null(json)) return;
     auto fields = parse_json_object(json);
     if (fields) {
         fields_ = *std::move(fields);
     } else {
-        fault_ = "the body " + fields.error().why;
+        error_ = "the body " + fields.error().why;
     }
 }
 
-void GoObject::fail(std::string why) {
-    if (!fault_) fault_ = std::move(why);
+void GoObject::fail(std::string message) {
+    if (!error_) error_ = std::move(message);
 }
 
 void GoObject::allow_only(std::initializer_list<std::string_view> names) {
     for (const JsonField& field : fields_) {
-        const auto is_it = [given = lower(field.name)](std::string_view name) {
+        const auto matches = [given = lower(field.name)](std::string_view name) {
             return lower(name) == given;
         };
-        if (std::ranges::none_of(names, is_it))
+        if (std::ranges::none_of(names, matches))
             return fail("json: unknown field " + go_quoted(field.name));
     }
 }
 
-bool GoObject::mentions(std::string_view name) const {
+bool GoObject::contains(std::string_view name) const {
     return std::ranges::any_of(fields_, [wanted = lower(name)](const JsonField& field) {
         return lower(field.name) == wanted;
     });
@@ -114,40 +114,41 @@ const JsonField* GoObject::find(std::string_view name) const {
     return last != fields_.rend() ? &*last : nullptr;
 }
 
-const JsonField* GoObject::typed(std::string_view name, JsonField::Kind kind,
-                                 std::string_view type) {
+const JsonField* GoObject::find_typed(std::string_view name, JsonField::Kind kind,
+                                      std::string_view type) {
     const JsonField* field = find(name);
     if (field == nullptr || field->kind == kind) return field;
-    mismatch(kind_of(field->raw), name, type);
+    fail_type_mismatch(kind_of(field->raw), name, type);
     return nullptr;
 }
 
-void GoObject::mismatch(std::string_view found, std::string_view name, std::string_view type) {
+void GoObject::fail_type_mismatch(std::string_view found, std::string_view name,
+                                  std::string_view type) {
     fail("json: cannot unmarshal " + std::string(found) + " into Go struct field " + path_ + '.' +
          std::string(name) + " of type " + std::string(type));
 }
 
 std::optional<std::string> GoObject::text(std::string_view name) {
-    const JsonField* field = typed(name, JsonField::Kind::text, "string");
+    const JsonField* field = find_typed(name, JsonField::Kind::text, "string");
     return field != nullptr ? std::optional(field->text) : std::nullopt;
 }
 
 std::uint64_t GoObject::number(std::string_view name) {
-    const JsonField* field = typed(name, JsonField::Kind::number, "uint64");
+    const JsonField* field = find_typed(name, JsonField::Kind::number, "uint64");
     if (field == nullptr) return 0;
     const auto number = parse_go_number(field->raw);
-    if (!number) mismatch("number " + std::string(field->raw), name, "uint64");
+    if (!number) fail_type_mismatch("number " + std::string(field->raw), name, "uint64");
     return number ? *number : 0;
 }
 
 bool GoObject::flag(std::string_view name) {
-    const JsonField* field = typed(name, JsonField::Kind::boolean, "bool");
+    const JsonField* field = find_typed(name, JsonField::Kind::boolean, "bool");
     return field != nullptr && field->raw == "true";
 }
 
 std::vector<JsonField> GoObject::list(std::string_view name, JsonField::Kind kind,
                                       std::string_view type) {
-    const JsonField* field = typed(name, JsonField::Kind::array, "[]" + std::string(type));
+    const JsonField* field = find_typed(name, JsonField::Kind::array, "[]" + std::string(type));
     if (field == nullptr) return {};
     auto elements = parse_json_array(field->raw, list_elements_max);
     if (!elements) {
@@ -156,29 +157,31 @@ std::vector<JsonField> GoObject::list(std::string_view name, JsonField::Kind kin
     }
     for (const JsonField& element : *elements) {
         if (element.kind == kind) continue;
-        mismatch(element.kind == JsonField::Kind::null ? "null" : kind_of(element.raw), name, type);
+        fail_type_mismatch(element.kind == JsonField::Kind::null ? "null" : kind_of(element.raw),
+                           name, type);
         return {};
     }
     return *std::move(elements);
 }
 
 std::string_view GoObject::object(std::string_view name) {
-    const JsonField* field = typed(name, JsonField::Kind::object, "object");
+    const JsonField* field = find_typed(name, JsonField::Kind::object, "object");
     return field != nullptr ? field->raw : std::string_view();
 }
 
-bool is_json_null(std::string_view json) { return without_blanks(json) == "null"; }
+bool is_json_null(std::string_view json) { return trim_json(json) == "null"; }
 
-std::optional<std::string> go_fault_of(std::string_view json, char bracket, std::string_view type) {
-    json = without_blanks(json);
+std::optional<std::string> go_json_error(std::string_view json, char bracket,
+                                         std::string_view type) {
+    json = trim_json(json);
     if (json.empty()) return "EOF";
-    if (!is_json(json)) return is_cut_short(json) ? "unexpected EOF" : "the body is not valid JSON";
+    if (!is_json(json)) return is_truncated(json) ? "unexpected EOF" : "the body is not valid JSON";
     if (json.front() == bracket || json == "null") return std::nullopt;
     return "json: cannot unmarshal " + std::string(kind_of(json)) + " into Go value of type " +
            std::string(type);
 }
 
-std::size_t written_bytes(std::string_view text) {
+std::size_t escaped_size(std::string_view text) {
     constexpr std::string_view escaped = "\"\\<>&\xE2";
     const auto grows = [escaped](char c) {
         return static_cast<unsigned char>(c) < 0x20 || escaped.find(c) != std::string_view::npos;
@@ -186,7 +189,7 @@ std::size_t written_bytes(std::string_view text) {
     return text.size() + 5 * static_cast<std::size_t>(std::ranges::count_if(text, grows));
 }
 
-std::string as_go_writes(std::string_view json, bool is_pretty) {
+std::string format_like_go(std::string_view json, bool is_pretty) {
     std::string out;
     out.reserve(json.size());
     std::size_t depth = 0;

@@ -9,47 +9,50 @@
 
 #include "api/json/json.h"
 
-// JSON as Go reads and writes it.
+// These classes and functions read and write JSON as Go does.
 namespace gavel::api::consul {
 
-// An object whose names count in any case, and in which null stands for nothing. It keeps the first
-// fault, so a reader takes all fields and then asks once. The text must outlive it.
+// A JSON object with case-insensitive names, in which null means absent. It keeps the first error,
+// so a parser can read all fields and check once. The text must outlive it.
 class GoObject {
 public:
-    // `type` and `path` are what Go's errors call the object and the way to its fields.
+    // Go's error messages use `type` for the object, and `path` as the prefix of its fields.
     GoObject(std::string_view json, std::string_view type, std::string path);
 
-    const std::optional<std::string>& fault() const { return fault_; }
-    void fail(std::string why);
+    const std::optional<std::string>& error() const { return error_; }
+    void fail(std::string message);
     void allow_only(std::initializer_list<std::string_view> names);
 
-    bool mentions(std::string_view name) const;  // Null counts.
+    bool contains(std::string_view name) const;  // This includes a field whose value is null.
     const JsonField* find(std::string_view name) const;
 
     std::optional<std::string> text(std::string_view name);
     std::uint64_t number(std::string_view name);
     bool flag(std::string_view name);
-    // `type`: of an element.
+    // `type` is the Go type of an element.
     std::vector<JsonField> list(std::string_view name, JsonField::Kind kind, std::string_view type);
-    std::string_view object(std::string_view name);  // Empty: there is none.
+    // Returns an empty view if the field is absent.
+    std::string_view object(std::string_view name);
 
 private:
-    const JsonField* typed(std::string_view name, JsonField::Kind kind, std::string_view type);
-    void mismatch(std::string_view found, std::string_view name, std::string_view type);
+    const JsonField* find_typed(std::string_view name, JsonField::Kind kind, std::string_view type);
+    void fail_type_mismatch(std::string_view found, std::string_view name, std::string_view type);
 
     std::string path_;
     std::vector<JsonField> fields_;
-    std::optional<std::string> fault_;
+    std::optional<std::string> error_;
 };
 
-// None: it is JSON that begins with that bracket, or null.
-std::optional<std::string> go_fault_of(std::string_view json, char bracket, std::string_view type);
+// Returns Go's error unless the text is null or valid JSON that starts with `bracket`.
+std::optional<std::string> go_json_error(std::string_view json, char bracket,
+                                         std::string_view type);
 bool is_json_null(std::string_view json);
 
-// At most, of a text in an answer.
-std::size_t written_bytes(std::string_view text);
+// Returns an upper bound for the size of the text after escaping.
+std::size_t escaped_size(std::string_view text);
 
-// Go escapes what could end a script or a line in a web page, and indents by four blanks.
-std::string as_go_writes(std::string_view json, bool is_pretty);
+// Go escapes characters that could end a script or a line in a web page, and indents by four
+// spaces.
+std::string format_like_go(std::string_view json, bool is_pretty);
 
 }  // namespace gavel::api::consul

@@ -14,8 +14,9 @@
 namespace gavel::api::consul {
 namespace {
 
-std::string_view take_while(std::string_view& text, bool (*fits)(char)) {
-    const auto size = static_cast<std::size_t>(std::ranges::find_if_not(text, fits) - text.begin());
+std::string_view take_while(std::string_view& text, bool (*matches)(char)) {
+    const auto size =
+        static_cast<std::size_t>(std::ranges::find_if_not(text, matches) - text.begin());
     const auto taken = text.substr(0, size);
     text.remove_prefix(size);
     return taken;
@@ -38,13 +39,13 @@ std::optional<std::int64_t> nanoseconds_of(std::string_view unit) {
     return std::nullopt;
 }
 
-// False: the sum does not fit.
+// Returns false on overflow.
 bool add_amount(std::int64_t& sum, std::string_view whole, std::string_view fraction,
                 std::int64_t unit) {
     std::int64_t amount = 0;
     if (!whole.empty() && std::from_chars(whole.begin(), whole.end(), amount).ec != std::errc{})
         return false;
-    // From the last digit on, so that no digit is rounded away before it has carried.
+    // The loop starts at the last digit, so that no digit is rounded away before it has carried.
     std::int64_t part = 0;
     for (auto digit = fraction.rbegin(); digit != fraction.rend(); ++digit)
         part = (part + (*digit - '0') * unit) / 10;
@@ -121,18 +122,19 @@ std::string go_quoted(std::string_view text) {
     std::string quoted = "\"";
     while (!text.empty()) {
         const auto byte = static_cast<unsigned char>(text.front());
-        const auto one = text.substr(0, std::max<std::size_t>(utf8_length(text), 1));
+        const auto character = text.substr(0, std::max<std::size_t>(utf8_length(text), 1));
         std::size_t at = 0;
         if (const auto letter = escaped.find(text.front()); letter != std::string_view::npos) {
             quoted.append(1, '\\').append(1, letters[letter]);
-        } else if (one.size() == 1 && (byte < 0x20 || byte >= 0x7F)) {
+        } else if (character.size() == 1 && (byte < 0x20 || byte >= 0x7F)) {
             quoted += "\\x" + hex(byte, 2);
-        } else if (const char32_t point = next_code_point(one, at); !is_printable_point(point)) {
+        } else if (const char32_t point = next_code_point(character, at);
+                   !is_printable_point(point)) {
             quoted += "\\u" + hex(point, 4);
         } else {
-            quoted += one;
+            quoted += character;
         }
-        text.remove_prefix(one.size());
+        text.remove_prefix(character.size());
     }
     return quoted + '"';
 }

@@ -8,20 +8,22 @@
 #include "api/names.h"
 #include "base/result.h"
 
-// Texts as Go reads and writes them. Consul's clients send these forms, and match on these errors.
+// These functions parse and format text as Go does. Consul's clients send these forms and match on
+// these errors.
 namespace gavel::api::consul {
 
-// "1m30s", "2.978867292s", "-1h", "0".
+// Accepts texts such as "1m30s", "2.978867292s", "-1h" and "0".
 Result<std::chrono::nanoseconds, Unfit> parse_go_duration(std::string_view text);
-// Of whole seconds: "10s", "24h0m0s".
+// Returns a text such as "10s" or "24h0m0s".
 std::string format_go_duration(std::chrono::seconds duration);
 
-// Digits alone, up to 2^64 - 1.
+// Accepts only digits, up to 2^64 - 1.
 Result<std::uint64_t, Unfit> parse_go_number(std::string_view text);
 
-// In double quotes, with escapes for what could end them or cannot be printed.
+// Puts the text in double quotes, and escapes quotes, backslashes and unprintable characters.
 std::string go_quoted(std::string_view text);
-// Of UTF-8: it has no control, format or private character, and no blank but that of ASCII.
+// Returns whether UTF-8 text has no control, format or private-use characters, and no spaces
+// outside ASCII.
 bool is_printable(std::string_view text);
 
 }  // namespace gavel::api::consul

@@ -2,16 +2,16 @@
 
 #include "api/call.h"
 
-// What the routes of Consul's API lead to. Each answers its call exactly once.
+// These are the handlers of Consul's API. Each responds to its call exactly once.
 namespace gavel::api::consul {
 
-// key_reads.cc, key_writes.cc, transactions.cc
+// These are defined in key_reads.cc, key_writes.cc and transactions.cc.
 void read_keys(const CallPtr& call);
 void write_key(const CallPtr& call);
 void remove_keys(const CallPtr& call);
 void run_transaction(const CallPtr& call);
 
-// session_changes.cc, session_reads.cc
+// These are defined in session_changes.cc and session_reads.cc.
 void create_session(const CallPtr& call);
 void renew_session(const CallPtr& call);
 void destroy_session(const CallPtr& call);
@@ -19,7 +19,7 @@ void show_session(const CallPtr& call);
 void show_sessions(const CallPtr& call);
 void show_sessions_of_node(const CallPtr& call);
 
-// nodes.cc
+// These are defined in nodes.cc.
 void show_leader(const CallPtr& call);
 void show_peers(const CallPtr& call);
 void show_self(const CallPtr& call);
@@ -28,9 +28,9 @@ void show_nodes(const CallPtr& call);
 void show_node_health(const CallPtr& call);
 void show_datacenters(const CallPtr& call);
 void show_raft(const CallPtr& call);
-void take_catalog_change(const CallPtr& call);
+void ignore_catalog_change(const CallPtr& call);
 
-// services.cc
+// These are defined in services.cc.
 void show_services(const CallPtr& call);
 void show_checks(const CallPtr& call);
 void register_service(const CallPtr& call);

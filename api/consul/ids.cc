@@ -16,7 +16,7 @@ std::string uuid_of(std::uint64_t number) {
     return uuid;
 }
 
-Result<statemachine::SessionId, Unfit> session_in(std::string_view uuid) {
+Result<statemachine::SessionId, Unfit> parse_session_uuid(std::string_view uuid) {
     const std::string failed = "failed session lookup: index error: ";
     if (uuid.size() != 36) return Unfit{failed + "UUID must be 36 characters"};
     std::string digits(uuid);

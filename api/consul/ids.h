@@ -8,13 +8,14 @@
 #include "base/result.h"
 #include "statemachine/types.h"
 
-// Consul names sessions and nodes by UUIDs. Ours are a hash of the number and then the number, so
-// no table is needed, and an id of a real Consul names nothing here.
+// Consul identifies sessions and nodes by UUIDs. Gavel's UUIDs consist of a hash of the numeric ID
+// followed by that ID, so no table is needed, and an ID from a real Consul matches nothing.
 namespace gavel::api::consul {
 
 std::string uuid_of(std::uint64_t number);
 
-// unknown_session for a UUID that is none of ours. The error is Consul's for what is no UUID.
-Result<statemachine::SessionId, Unfit> session_in(std::string_view uuid);
+// Returns unknown_session for a UUID that Gavel did not issue, and Consul's error for a malformed
+// one.
+Result<statemachine::SessionId, Unfit> parse_session_uuid(std::string_view uuid);
 
 }  // namespace gavel::api::consul

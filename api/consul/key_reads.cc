@@ -1,11 +1,12 @@
-// GET /v1/kv/
+// This file implements GET /v1/kv/.
 #include <algorithm>
 
-#include "api/access/gate.h"
+#include "api/access/authorisation.h"
 #include "api/consul/blocking.h"
 #include "api/consul/entries.h"
 #include "api/consul/go_json.h"
 #include "api/consul/handlers.h"
+#include "api/consul/responses.h"
 #include "api/resources/resources.h"
 #include "base/utf8.h"
 
@@ -17,30 +18,30 @@ using statemachine::Machine;
 using statemachine::Ptr;
 using statemachine::Revision;
 
-// Consul's lists have no pages, and one answer must not take a member's memory.
+// Consul's lists are not paginated, and one response must not exhaust a member's memory.
 constexpr std::size_t tree_keys_max = 100'000;
 constexpr std::uint64_t tree_bytes_max = 32U << 20U;
-// All who wait for a tree below these may copy it at once.
+// A tree below these limits may be copied by all its waiting queries at once.
 constexpr std::size_t small_tree_keys = 64;
 constexpr std::uint64_t small_tree_bytes = 32U << 10U;
 
-// `last`: the latest change that is remembered of what was asked for.
+// `last` is the latest retained change of the requested keys.
 Indexes indexes_from(const Machine& state, Revision last) {
     const auto& globals = state.globals();
     if (last != 0 && last >= globals.versions_floor) return {last, last};
-    // A deletion up to the floor may be forgotten. The floor itself may rise all the time, and
-    // would end each next query at once, so the client is told the latest index. One from before
-    // this leader may be another cluster's.
+    // A deletion at or below the floor may have been forgotten. The floor may rise continuously and
+    // would then end every query immediately, so the client receives the latest index. An index
+    // from before the current leader may belong to another cluster.
     const Revision settled = std::min(globals.leader_start, globals.keys_changed);
     return {globals.keys_changed, std::max(globals.versions_floor, last == 0 ? settled : 0)};
 }
 
-Response key_answer(const Call& call, const Ptr<KeyValue>& key, bool is_raw) {
+Response key_response(const Call& call, const Ptr<KeyValue>& key, bool is_raw) {
     if (key == nullptr) return {.status = 404};
     if (!is_raw) {
         JsonWriter json;
         write_entry(json.open('['), *key, true);
-        return json_answer(call, json.close(']').take());
+        return go_json_response(call, json.close(']').take());
     }
     Response response{.shared_body = key->value};
     response.add("Content-Type", "text/plain").add("X-Content-Type-Options", "nosniff");
@@ -48,25 +49,30 @@ Response key_answer(const Call& call, const Ptr<KeyValue>& key, bool is_raw) {
     return response;
 }
 
-Question question_of_key(const std::string& name, bool is_raw) {
+BlockingQuery key_query(const std::string& name, bool is_raw) {
     const auto indexes = [name](const Machine& state) -> Indexes {
         const Revision last = state.last_change(name, false);
         if (state.key(name) != nullptr) return {last, last};
         return {state.globals().keys_changed, last != 0 ? last : indexes_from(state, 0).changed};
     };
-    const auto take = [name, is_raw](const Machine& state) {
+    const auto read_result = [name, is_raw](const Machine& state) {
         const auto key = state.key(name);
-        return rendered(is_raw ? 0 : bytes_to_tell(key),
-                        [key, is_raw](const Call& call) { return key_answer(call, key, is_raw); });
+        return make_responder(is_raw ? 0 : bytes_to_tell(key), [key, is_raw](const Call& call) {
+            return key_response(call, key, is_raw);
+        });
     };
-    return {.filter = {.keys = {name}}, .is_a_list = false, .indexes = indexes, .take = take};
+    return {.filter = {.keys = {name}},
+            .is_list = false,
+            .indexes = indexes,
+            .read_result = read_result};
 }
 
-// The part of the keys with a prefix that the caller may read, in one state.
+// The keys under a prefix that the caller may read in one state. It is used only on the core
+// thread.
 class VisibleTree {
 public:
     VisibleTree(const Machine& state, const Call& call) : state_(state), prefix_(call.name) {
-        const auto rights = rights_in(state, call.pass);
+        const auto rights = rights_in(state, call.auth);
         scope_ = rights->scope(statemachine::Realm::config, statemachine::verb::read, prefix_);
         is_partial_ =
             !rights->allows_all(statemachine::Realm::config, statemachine::verb::read, prefix_);
@@ -81,7 +87,7 @@ public:
         return indexes_from(state_, last);
     }
 
-    Answering entries() const {
+    Responder entries() const {
         std::vector<Ptr<KeyValue>> keys;
         std::uint64_t bytes = 0;
         for (const auto& range : scope_) {
@@ -92,45 +98,46 @@ public:
             bytes += state_.key_bytes(range.text);
             if (bytes > tree_bytes_max ||
                 keys.size() + state_.key_count(range.text) > tree_keys_max)
-                return too_many();
+                return reject_large_tree();
             std::ranges::move(state_.keys(range.text, {}, tree_keys_max), std::back_inserter(keys));
         }
         std::size_t size = bytes_to_tell(keys);
-        for (const auto& key : keys) size += written_bytes(key->key) - key->key.size();
-        if (size > 2 * tree_bytes_max) return too_many();
-        return rendered(size, [keys = std::move(keys), is_partial = is_partial_](const Call& call) {
-            if (keys.empty()) return filtered_if(is_partial, {.status = 404});
-            JsonWriter json;
-            json.open('[');
-            for (const auto& key : keys) write_entry(json, *key, true);
-            return filtered_if(is_partial, json_answer(call, json.close(']').take()));
-        });
+        for (const auto& key : keys) size += escaped_size(key->key) - key->key.size();
+        if (size > 2 * tree_bytes_max) return reject_large_tree();
+        return make_responder(
+            size, [keys = std::move(keys), is_partial = is_partial_](const Call& call) {
+                if (keys.empty()) return mark_filtered_if(is_partial, {.status = 404});
+                JsonWriter json;
+                json.open('[');
+                for (const auto& key : keys) write_entry(json, *key, true);
+                return mark_filtered_if(is_partial, go_json_response(call, json.close(']').take()));
+            });
     }
 
-    Answering names(const std::string& separator) const {
+    Responder names(const std::string& separator) const {
         std::vector<std::string> names;
         std::string after;
         std::size_t size = 0;
         for (const auto& range : scope_) {
             while (auto name = next_name(range, after)) {
-                if (names.size() == tree_keys_max) return too_many();
+                if (names.size() == tree_keys_max) return reject_large_tree();
                 const auto cut =
                     separator.empty() ? std::string::npos : name->find(separator, prefix_.size());
                 if (cut != std::string::npos) name->resize(cut + separator.size());
-                // No byte of UTF-8 is 0xff, so all names with the same beginning stand before it.
+                // UTF-8 never contains 0xff, so this sorts after all names with the same prefix.
                 after = cut != std::string::npos ? *name + '\xff' : *name;
-                size += written_bytes(*name) + item_bytes / 8;
-                if (size > tree_bytes_max) return too_many();
+                size += escaped_size(*name) + item_bytes / 8;
+                if (size > tree_bytes_max) return reject_large_tree();
                 names.push_back(*std::move(name));
             }
         }
-        return rendered(size, [names = std::move(names), is_partial = is_partial_,
-                               is_root = prefix_.empty()](const Call& call) {
+        return make_responder(size, [names = std::move(names), is_partial = is_partial_,
+                                     is_root = prefix_.empty()](const Call& call) {
             if (names.empty() && !is_partial && !is_root) return Response{.status = 404};
             JsonWriter json;
             json.open('[');
             for (const auto& name : names) json.text(name);
-            return filtered_if(is_partial, json_answer(call, json.close(']').take()));
+            return mark_filtered_if(is_partial, go_json_response(call, json.close(']').take()));
         });
     }
 
@@ -144,10 +151,11 @@ private:
         return next.empty() ? std::nullopt : std::optional(next.front()->key);
     }
 
-    static Answering too_many() {
-        return [](const CallPtr& call, const Done&) {
-            refuse(call,
-                   {400, "the response would exceed 100000 keys or 32 MiB; use a longer prefix"});
+    static Responder reject_large_tree() {
+        return [](const CallPtr& call, const ResponseSink&) {
+            send_error(
+                call,
+                {400, "the response would exceed 100000 keys or 32 MiB; use a longer prefix"});
         };
     }
 
@@ -157,49 +165,50 @@ private:
     bool is_partial_{};
 };
 
-// Consul still takes its first spelling.
-std::string_view separator_in(const Wishes& wishes) {
-    return wishes.value(wishes.has("separator") ? "separator" : "seperator");
+// Consul still accepts its original misspelling.
+std::string_view separator_parameter(const QueryString& params) {
+    return params.value(params.has("separator") ? "separator" : "seperator");
 }
 
 // The analyzer does not see that a std::function frees its closure.
 // NOLINTBEGIN(clang-analyzer-cplusplus.NewDeleteLeaks)
-Question question_of_tree(const CallPtr& call, const Wishes& wishes) {
-    const bool only_names = wishes.has("keys");
-    Question question{.filter = {.prefixes = {call->name}}};
-    question.is_large = [call, only_names](const Machine& state) {
+BlockingQuery tree_query(const CallPtr& call, const QueryString& params) {
+    const bool only_names = params.has("keys");
+    BlockingQuery blocking{.filter = {.prefixes = {call->name}}};
+    blocking.is_large = [call, only_names](const Machine& state) {
         return state.name_count(call->name, small_tree_keys) == small_tree_keys ||
                (!only_names && state.key_bytes(call->name) > small_tree_bytes);
     };
-    question.indexes = [call](const Machine& state) { return VisibleTree(state, *call).indexes(); };
-    question.take = [call, only_names,
-                     separator = std::string(separator_in(wishes))](const Machine& state) {
+    blocking.indexes = [call](const Machine& state) { return VisibleTree(state, *call).indexes(); };
+    blocking.read_result = [call, only_names, separator = std::string(separator_parameter(params))](
+                               const Machine& state) {
         const VisibleTree tree(state, *call);
         return only_names ? tree.names(separator) : tree.entries();
     };
-    return question;
+    return blocking;
 }
 // NOLINTEND(clang-analyzer-cplusplus.NewDeleteLeaks)
 
 }  // namespace
 
 void read_keys(const CallPtr& call) {
-    const auto wish = wish_or_refuse(call);
-    if (!wish) return;
-    const Wishes wishes(call->request.query());
-    const bool is_tree = wishes.has("recurse") || wishes.has("keys");
-    if (!is_tree && call->name.empty()) return refuse(call, {400, "Missing key name"});
-    if (!valid_utf8(separator_in(wishes)))
-        return refuse(call, {400, "the separator is not valid UTF-8"});
-    if (const auto refusal = other_datacenter(*call)) return refuse(call, *refusal);
+    const auto read_params = read_parameters_or_fail(call);
+    if (!read_params) return;
+    const QueryString params(call->request.query());
+    const bool is_tree = params.has("recurse") || params.has("keys");
+    if (!is_tree && call->name.empty()) return send_error(call, {400, "Missing key name"});
+    if (!valid_utf8(separator_parameter(params)))
+        return send_error(call, {400, "the separator is not valid UTF-8"});
+    if (const auto error = check_datacenter(*call)) return send_error(call, *error);
 
-    if (is_tree) return answer_blocking(call, *wish, question_of_tree(call, wishes));
-    require(call,
-            {{statemachine::Need::Kind::name, statemachine::Realm::config, statemachine::verb::read,
-              call->name}},
-            [wish = *wish, is_raw = wishes.has("raw")](const CallPtr& allowed) {
-                answer_blocking(allowed, wish, question_of_key(allowed->name, is_raw));
-            });
+    if (is_tree) return run_blocking_query(call, *read_params, tree_query(call, params));
+    require_rights(
+        call,
+        {{statemachine::Need::Kind::name, statemachine::Realm::config, statemachine::verb::read,
+          call->name}},
+        [read_params = *read_params, is_raw = params.has("raw")](const CallPtr& allowed) {
+            run_blocking_query(allowed, read_params, key_query(allowed->name, is_raw));
+        });
 }
 
 }  // namespace gavel::api::consul

@@ -1,4 +1,4 @@
-// The members, as Consul's clients know its servers.
+// This file presents the members as Consul servers.
 #include <algorithm>
 
 #include "api/consul/blocking.h"
@@ -6,13 +6,14 @@
 #include "api/consul/handlers.h"
 #include "api/consul/ids.h"
 #include "api/consul/nodes.h"
+#include "api/consul/responses.h"
 #include "api/resources/resources.h"
 #include "base/address.h"
 
 namespace gavel::api::consul {
 namespace {
 
-// The release whose answers these are. Clients choose their requests by it.
+// The responses imitate this release. Clients choose their requests by the version.
 constexpr std::string_view consul_version = "1.8.7";
 
 Address address_of(const core::MemberView& view) {
@@ -20,7 +21,9 @@ Address address_of(const core::MemberView& view) {
     return address ? *address : Address{};
 }
 
-bool votes(const core::MemberView& view) { return view.member.role == statemachine::Role::voter; }
+bool is_voter(const core::MemberView& view) {
+    return view.member.role == statemachine::Role::voter;
+}
 
 void write_gossip_member(JsonWriter& json, const Call& call, const core::Status& status,
                          const core::MemberView& view) {
@@ -40,12 +43,12 @@ void write_gossip_member(JsonWriter& json, const Call& call, const core::Status&
     json.number("DelegateMin", 2).number("DelegateMax", 5).number("DelegateCur", 4).close('}');
 }
 
-// The rows of a list, of which a caller without the right gets none.
+// Writes one row of a member list. A caller who may not read the members gets no rows.
 using WriteMember =
     std::function<void(JsonWriter&, const Call&, const core::Status&, const core::MemberView&)>;
 
-Response members_answer(const Call& call, const core::Status& status, const WriteMember& write) {
-    const auto rights = identify(*call.services.gateway.access(), call.pass.shown).rights;
+Response members_response(const Call& call, const core::Status& status, const WriteMember& write) {
+    const auto rights = identify(*call.services.gateway.access(), call.auth.credentials).rights;
     const bool may_see =
         rights && rights->allows(statemachine::Realm::members, statemachine::verb::read, {});
     auto members = may_see ? status.members : std::vector<core::MemberView>();
@@ -53,32 +56,35 @@ Response members_answer(const Call& call, const core::Status& status, const Writ
     JsonWriter json;
     json.open('[');
     for (const core::MemberView& view : members) write(json, call, status, view);
-    return filtered_if(!may_see, json_answer(call, json.close(']').take()));
+    return mark_filtered_if(!may_see, go_json_response(call, json.close(']').take()));
 }
 
-// The newest set governs from a slot that no other one has, and each set's is higher.
+// Each member set starts at a higher slot than the previous one, so that slot serves as the index.
 statemachine::Revision index_of_members(const std::vector<statemachine::Epoch>& epochs) {
-    return epochs.empty() ? 1 : std::max<statemachine::Revision>(epochs.back().first_slot, 1);
+    return epochs.empty() ? 1 : std::max<statemachine::Revision>(epochs.current().first_slot, 1);
 }
 
-void answer_catalog(const CallPtr& call, const ReadWish& wish, const WriteMember& write) {
-    if (const auto refusal = other_datacenter(*call)) return refuse_query(call, *refusal);
-    Answering answering = [write, is_stale = wish.is_stale](const CallPtr& read, const Done& done) {
+void serve_catalog(const CallPtr& call, const ReadParameters& read_params,
+                   const WriteMember& write) {
+    if (const auto error = check_datacenter(*call)) return send_query_error(call, *error);
+    Responder responder = [write, is_stale = read_params.is_stale](const CallPtr& ready,
+                                                                   const ResponseSink& sink) {
         look_at_status(
-            read, [write, is_stale, done](const CallPtr& back, const core::Status& status) {
-                Response response = members_answer(*back, status, write);
+            ready, [write, is_stale, sink](const CallPtr& current, const core::Status& status) {
+                Response response = members_response(*current, status, write);
                 response.add("X-Consul-Effective-Consistency", is_stale ? "stale" : "leader");
-                done.answer(std::move(response));
+                sink.send(std::move(response));
             });
     };
-    answer_blocking(call, wish,
-                    {.indexes =
-                         [](const statemachine::Machine& state) {
-                             const auto index = index_of_members(state.globals().epochs);
-                             return Indexes{index, index};
-                         },
-                     .take = [answering = std::move(answering)](
-                                 const statemachine::Machine&) { return Answering(answering); }});
+    run_blocking_query(
+        call, read_params,
+        {.indexes =
+             [](const statemachine::Machine& state) {
+                 const auto index = index_of_members(state.globals().epochs);
+                 return Indexes{index, index};
+             },
+         .read_result = [responder = std::move(responder)](
+                            const statemachine::Machine&) { return Responder(responder); }});
 }
 
 void write_indexes(JsonWriter& json, const core::Status& status) {
@@ -88,12 +94,12 @@ void write_indexes(JsonWriter& json, const core::Status& status) {
 
 using WriteStatus = void (*)(JsonWriter& json, const Call& call, const core::Status& status);
 
-void answer_from_status(const CallPtr& call, WriteStatus write) {
-    if (const auto refusal = other_datacenter(*call)) return refuse(call, *refusal);
-    with_status(call, [write](const Call& back, const core::Status& status) {
+void serve_from_status(const CallPtr& call, WriteStatus write) {
+    if (const auto error = check_datacenter(*call)) return send_error(call, *error);
+    with_status(call, [write](const Call& current, const core::Status& status) {
         JsonWriter json;
-        write(json, back, status);
-        return json_answer(back, json.take());
+        write(json, current, status);
+        return go_json_response(current, json.take());
     });
 }
 
@@ -106,7 +112,7 @@ bool is_alive(const core::Status& status, const core::MemberView& view) {
 }
 
 void show_leader(const CallPtr& call) {
-    answer_from_status(call, [](JsonWriter& json, const Call&, const core::Status& status) {
+    serve_from_status(call, [](JsonWriter& json, const Call&, const core::Status& status) {
         const auto leader =
             std::ranges::find(status.members, status.leader_id,
                               [](const core::MemberView& view) { return view.member.id; });
@@ -115,50 +121,51 @@ void show_leader(const CallPtr& call) {
 }
 
 void show_peers(const CallPtr& call) {
-    answer_from_status(call, [](JsonWriter& json, const Call&, const core::Status& status) {
+    serve_from_status(call, [](JsonWriter& json, const Call&, const core::Status& status) {
         json.open('[');
         for (const core::MemberView& view : status.members) {
-            if (votes(view)) json.text(view.member.peer_address);
+            if (is_voter(view)) json.text(view.member.peer_address);
         }
         json.close(']');
     });
 }
 
 void show_self(const CallPtr& call) {
-    with_status(call, [](const Call& back, const core::Status& status) {
+    with_status(call, [](const Call& current, const core::Status& status) {
         const auto self =
             std::ranges::find(status.members, status.member_id,
                               [](const core::MemberView& view) { return view.member.id; });
-        if (self == status.members.end()) return answer_to(lack_of_state());
-        const ConsulOptions& options = back.services.options.consul;
+        if (self == status.members.end()) return problem_to_response(lack_of_state());
+        const ConsulOptions& options = current.services.options.consul;
         const auto ttl_min = std::chrono::nanoseconds(options.session_ttl_min).count();
         JsonWriter json;
         json.open('{').key("Config").open('{').text("Datacenter", options.datacenter);
         json.text("NodeName", status.name).text("NodeID", uuid_of(status.member_id));
         json.text("Revision", "").flag("Server", true).text("Version", consul_version);
         json.number("SessionTTLMin", static_cast<std::uint64_t>(ttl_min)).close('}');
-        write_gossip_member(json.key("Member"), back, status, *self);
+        write_gossip_member(json.key("Member"), current, status, *self);
         json.key("Meta").open('{').text("gavel-version", status.version).close('}');
-        return json_answer(back, json.close('}').take());
+        return go_json_response(current, json.close('}').take());
     });
 }
 
 void show_members(const CallPtr& call) {
-    with_status(call, [](const Call& back, const core::Status& status) {
-        return members_answer(back, status, write_gossip_member);
+    with_status(call, [](const Call& current, const core::Status& status) {
+        return members_response(current, status, write_gossip_member);
     });
 }
 
 void show_nodes(const CallPtr& call) {
-    const auto wish = wish_or_refuse(call);
-    if (!wish) return;
-    answer_catalog(
-        call, *wish,
-        [](JsonWriter& json, const Call& back, const core::Status& status,
+    const auto read_params = read_parameters_or_fail(call);
+    if (!read_params) return;
+    serve_catalog(
+        call, *read_params,
+        [](JsonWriter& json, const Call& current, const core::Status& status,
            const core::MemberView& view) {
             const std::string host = address_of(view).host;
             json.open('{').text("ID", uuid_of(view.member.id)).text("Node", view.member.name);
-            json.text("Address", host).text("Datacenter", back.services.options.consul.datacenter);
+            json.text("Address", host)
+                .text("Datacenter", current.services.options.consul.datacenter);
             json.key("TaggedAddresses").open('{').text("lan", host).text("wan", host).close('}');
             write_indexes(json.raw("Meta", "{}"), status);
             json.close('}');
@@ -166,54 +173,54 @@ void show_nodes(const CallPtr& call) {
 }
 
 void show_node_health(const CallPtr& call) {
-    const auto wish = wish_or_refuse(call);
-    if (!wish) return;
-    if (call->name.empty()) return refuse(call, {400, "Missing node name"});
-    answer_catalog(call, *wish,
-                   [](JsonWriter& json, const Call& back, const core::Status& status,
-                      const core::MemberView& view) {
-                       if (view.member.name != lower(back.name)) return;
-                       const bool lives = is_alive(status, view);
-                       json.open('{').text("Node", view.member.name).text("CheckID", "serfHealth");
-                       json.text("Name", "Serf Health Status")
-                           .text("Status", lives ? "passing" : "critical")
-                           .text("Notes", "");
-                       json.text("Output", lives ? "Agent alive and reachable"
-                                                 : "Agent not live or unreachable");
-                       json.text("ServiceID", "")
-                           .text("ServiceName", "")
-                           .raw("ServiceTags", "[]")
-                           .text("Type", "");
-                       write_indexes(json.raw("Definition", "{}"), status);
-                       json.close('}');
-                   });
+    const auto read_params = read_parameters_or_fail(call);
+    if (!read_params) return;
+    if (call->name.empty()) return send_error(call, {400, "Missing node name"});
+    serve_catalog(call, *read_params,
+                  [](JsonWriter& json, const Call& current, const core::Status& status,
+                     const core::MemberView& view) {
+                      if (view.member.name != lower(current.name)) return;
+                      const bool alive = is_alive(status, view);
+                      json.open('{').text("Node", view.member.name).text("CheckID", "serfHealth");
+                      json.text("Name", "Serf Health Status")
+                          .text("Status", alive ? "passing" : "critical")
+                          .text("Notes", "");
+                      json.text("Output", alive ? "Agent alive and reachable"
+                                                : "Agent not live or unreachable");
+                      json.text("ServiceID", "")
+                          .text("ServiceName", "")
+                          .raw("ServiceTags", "[]")
+                          .text("Type", "");
+                      write_indexes(json.raw("Definition", "{}"), status);
+                      json.close('}');
+                  });
 }
 
 void show_datacenters(const CallPtr& call) {
     JsonWriter json;
-    call->respond(json_answer(
+    call->respond(go_json_response(
         *call, json.open('[').text(call->services.options.consul.datacenter).close(']').take()));
 }
 
 void show_raft(const CallPtr& call) {
-    answer_from_status(call, [](JsonWriter& json, const Call&, const core::Status& status) {
+    serve_from_status(call, [](JsonWriter& json, const Call&, const core::Status& status) {
         json.open('{').key("Servers").open('[');
         for (const core::MemberView& view : status.members) {
             json.open('{').text("ID", uuid_of(view.member.id)).text("Node", view.member.name);
             json.text("Address", view.member.peer_address)
                 .flag("Leader", view.member.id == status.leader_id);
-            json.text("ProtocolVersion", "3").flag("Voter", votes(view)).close('}');
+            json.text("ProtocolVersion", "3").flag("Voter", is_voter(view)).close('}');
         }
         json.close(']').number("Index", 0).close('}');
     });
 }
 
-// tooz registers the node that it was told of. The catalog is the members, so nothing is kept.
-void take_catalog_change(const CallPtr& call) {
+// tooz registers its configured node. The catalog consists of the members, so nothing is stored.
+void ignore_catalog_change(const CallPtr& call) {
     const GoObject body(call->request.body, "structs.RegisterRequest", "");
-    if (body.fault()) return refuse(call, {400, "Request decode failed: " + *body.fault()});
-    if (const auto refusal = other_datacenter(*call)) return refuse(call, *refusal);
-    call->respond(json_answer(*call, "true"));
+    if (body.error()) return send_error(call, {400, "Request decode failed: " + *body.error()});
+    if (const auto error = check_datacenter(*call)) return send_error(call, *error);
+    call->respond(go_json_response(*call, "true"));
 }
 
 }  // namespace gavel::api::consul

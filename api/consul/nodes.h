@@ -4,7 +4,7 @@
 
 namespace gavel::api::consul {
 
-// Whether the member's check serfHealth passes.
+// Returns whether the member's serfHealth check passes.
 bool is_alive(const core::Status& status, const core::MemberView& view);
 
 }  // namespace gavel::api::consul

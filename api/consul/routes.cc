@@ -3,33 +3,34 @@
 #include <array>
 #include <vector>
 
-#include "api/access/gate.h"
-#include "api/consul/answers.h"
+#include "api/access/authorisation.h"
 #include "api/consul/go_text.h"
 #include "api/consul/handlers.h"
-#include "api/consul/wishes.h"
+#include "api/consul/request.h"
+#include "api/consul/responses.h"
+#include "api/preconditions.h"
 #include "base/hex.h"
 #include "base/utf8.h"
 
 namespace gavel::api::consul {
 namespace {
 
-void greet(const CallPtr& call) { refuse(call, {200, "Consul Agent"}); }
+void show_banner(const CallPtr& call) { call->respond(text_response({200, "Consul Agent"})); }
 
-void refuse_acl(const CallPtr& call) { refuse(call, {401, "ACL support disabled"}); }
+void reject_acl(const CallPtr& call) { send_error(call, {401, "ACL support disabled"}); }
 
-void refuse_snapshot(const CallPtr& call) {
-    refuse(call, {400, "Gavel does not support Consul snapshots; use 'gavel backup'"});
+void reject_snapshot(const CallPtr& call) {
+    send_error(call, {400, "Gavel does not support Consul snapshots; use 'gavel backup'"});
 }
 
-// `called`: what the rest of the path is; empty for a path without one.
-constexpr Route served(Method method, std::string_view path, std::string_view called,
-                       void (*handle)(const CallPtr&),
-                       RouteRight right = route_rights::any_caller) {
+// `capture_name` names the rest of the path. It is empty if the path must match exactly.
+constexpr Route make_route(Method method, std::string_view path, std::string_view capture_name,
+                           void (*handle)(const CallPtr&),
+                           RouteRight right = route_rights::any_caller) {
     return {.method = method,
             .path = path,
-            .capture = called.empty() ? Route::Capture::none : Route::Capture::rest,
-            .called = called,
+            .capture = capture_name.empty() ? Route::Capture::none : Route::Capture::rest,
+            .called = capture_name,
             .handle = handle,
             .right = right,
             .stream = method == Method::get ? Route::Stream::when_it_waits : Route::Stream::never};
@@ -40,52 +41,52 @@ constexpr auto served_routes = [] {
     constexpr Method get = Method::get;
     constexpr Method put = Method::put;
     return std::array{
-        served(get, "/v1/kv/", "key", read_keys),
-        served(put, "/v1/kv/", "key", write_key),
-        served(Method::remove, "/v1/kv/", "key", remove_keys),
-        served(put, "/v1/session/renew/", "id", renew_session, lets_go),
-        served(put, "/v1/txn", "", run_transaction),
-        served(put, "/v1/session/create", "", create_session, uses_sessions),
-        served(put, "/v1/session/destroy/", "id", destroy_session, lets_go),
-        served(get, "/v1/session/info/", "id", show_session),
-        served(get, "/v1/session/list", "", show_sessions),
-        served(get, "/v1/session/node/", "node", show_sessions_of_node),
-        served(get, "/v1/status/leader", "", show_leader, reads_members),
-        served(get, "/v1/status/peers", "", show_peers, reads_members),
-        served(get, "/v1/agent/self", "", show_self, reads_members),
-        served(get, "/v1/agent/members", "", show_members),
-        served(get, "/v1/catalog/nodes", "", show_nodes),
-        served(get, "/v1/catalog/datacenters", "", show_datacenters),
-        served(put, "/v1/catalog/register", "", take_catalog_change, uses_sessions),
-        served(put, "/v1/catalog/deregister", "", take_catalog_change, uses_sessions),
-        served(get, "/v1/health/node/", "node", show_node_health),
-        served(get, "/v1/operator/raft/configuration", "", show_raft, reads_members),
-        served(get, "/v1/agent/services", "", show_services),
-        served(get, "/v1/agent/checks", "", show_checks),
-        served(put, "/v1/agent/service/register", "", register_service, uses_sessions),
-        served(put, "/v1/agent/service/deregister/", "id", deregister_service, uses_sessions),
-        served(put, "/v1/agent/check/register", "", register_check, uses_sessions),
-        served(put, "/v1/agent/check/deregister/", "id", deregister_check, uses_sessions),
-        served(put, "/v1/agent/check/pass/", "id", pass_check, uses_sessions),
-        served(put, "/v1/agent/check/warn/", "id", warn_check, uses_sessions),
-        served(put, "/v1/agent/check/fail/", "id", fail_check, uses_sessions),
-        served(put, "/v1/agent/check/update/", "id", update_check, uses_sessions),
-        served(get, "/v1/acl/", "rest", refuse_acl, anybody),
-        served(put, "/v1/acl/", "rest", refuse_acl, anybody),
-        served(Method::post, "/v1/acl/", "rest", refuse_acl, anybody),
-        served(Method::remove, "/v1/acl/", "rest", refuse_acl, anybody),
-        served(get, "/v1/snapshot", "", refuse_snapshot, anybody),
-        served(put, "/v1/snapshot", "", refuse_snapshot, anybody),
-        served(get, "/", "", greet, anybody)};
+        make_route(get, "/v1/kv/", "key", read_keys),
+        make_route(put, "/v1/kv/", "key", write_key),
+        make_route(Method::remove, "/v1/kv/", "key", remove_keys),
+        make_route(put, "/v1/session/renew/", "id", renew_session, releases),
+        make_route(put, "/v1/txn", "", run_transaction),
+        make_route(put, "/v1/session/create", "", create_session, uses_sessions),
+        make_route(put, "/v1/session/destroy/", "id", destroy_session, releases),
+        make_route(get, "/v1/session/info/", "id", show_session),
+        make_route(get, "/v1/session/list", "", show_sessions),
+        make_route(get, "/v1/session/node/", "node", show_sessions_of_node),
+        make_route(get, "/v1/status/leader", "", show_leader, reads_members),
+        make_route(get, "/v1/status/peers", "", show_peers, reads_members),
+        make_route(get, "/v1/agent/self", "", show_self, reads_members),
+        make_route(get, "/v1/agent/members", "", show_members),
+        make_route(get, "/v1/catalog/nodes", "", show_nodes),
+        make_route(get, "/v1/catalog/datacenters", "", show_datacenters),
+        make_route(put, "/v1/catalog/register", "", ignore_catalog_change, uses_sessions),
+        make_route(put, "/v1/catalog/deregister", "", ignore_catalog_change, uses_sessions),
+        make_route(get, "/v1/health/node/", "node", show_node_health),
+        make_route(get, "/v1/operator/raft/configuration", "", show_raft, reads_members),
+        make_route(get, "/v1/agent/services", "", show_services),
+        make_route(get, "/v1/agent/checks", "", show_checks),
+        make_route(put, "/v1/agent/service/register", "", register_service, uses_sessions),
+        make_route(put, "/v1/agent/service/deregister/", "id", deregister_service, uses_sessions),
+        make_route(put, "/v1/agent/check/register", "", register_check, uses_sessions),
+        make_route(put, "/v1/agent/check/deregister/", "id", deregister_check, uses_sessions),
+        make_route(put, "/v1/agent/check/pass/", "id", pass_check, uses_sessions),
+        make_route(put, "/v1/agent/check/warn/", "id", warn_check, uses_sessions),
+        make_route(put, "/v1/agent/check/fail/", "id", fail_check, uses_sessions),
+        make_route(put, "/v1/agent/check/update/", "id", update_check, uses_sessions),
+        make_route(get, "/v1/acl/", "rest", reject_acl, public_access),
+        make_route(put, "/v1/acl/", "rest", reject_acl, public_access),
+        make_route(Method::post, "/v1/acl/", "rest", reject_acl, public_access),
+        make_route(Method::remove, "/v1/acl/", "rest", reject_acl, public_access),
+        make_route(get, "/v1/snapshot", "", reject_snapshot, public_access),
+        make_route(put, "/v1/snapshot", "", reject_snapshot, public_access),
+        make_route(get, "/", "", show_banner, public_access)};
 }();
 
-bool leads_to(std::string_view path, const Route& route) {
+bool matches_route(std::string_view path, const Route& route) {
     return route.capture == Route::Capture::none ? path == route.path
                                                  : path.starts_with(route.path);
 }
 
-// Without empty segments, "." and "..". A slash at its end stays, and one that a route needs comes.
-std::string cleaned(std::string_view path) {
+// Removes empty segments, "." and "..". Keeps a trailing slash, and adds one if a route needs it.
+std::string clean_path(std::string_view path) {
     std::vector<std::string_view> segments;
     for (std::string_view rest = path; !rest.empty();) {
         const auto segment = rest.substr(0, rest.find('/'));
@@ -101,8 +102,8 @@ std::string cleaned(std::string_view path) {
     return clean;
 }
 
-// Serving the cleaned path would let a write to "a//b" change "a/b" unasked.
-Response moved_to(const Request& request, std::string_view path) {
+// The client is redirected, because otherwise a write to "a//b" would silently change "a/b".
+Response redirect_to(const Request& request, std::string_view path) {
     std::string location = percent_encode(path);
     if (!request.query().empty()) location.append("?").append(request.query());
     Response response{.status = 301};
@@ -120,28 +121,28 @@ Response moved_to(const Request& request, std::string_view path) {
     return response;
 }
 
-Response unserved(const Request& request, std::string_view path) {
+Response no_route_response(const Request& request, std::string_view path) {
     std::string allowed = "OPTIONS";
     for (const Route& route : served_routes) {
-        if (leads_to(path, route)) allowed.append(",").append(to_string(route.method));
+        if (matches_route(path, route)) allowed.append(",").append(to_string(route.method));
     }
     if (allowed == "OPTIONS") return {.status = 404};
     const auto method =
         request.method == Method::other ? request.other_method : to_string(request.method);
     Response response;
     if (request.method != Method::options)
-        response = text_answer({405, "method " + std::string(method) + " not allowed"});
+        response = text_response({405, "method " + std::string(method) + " not allowed"});
     response.add("Allow", allowed);
     return response;
 }
 
-std::optional<Refusal> names_a_namespace(const Request& request, const Wishes& wishes) {
+std::optional<ErrorReply> reject_namespace(const Request& request, const QueryString& params) {
     const auto* field = request.header("x-consul-namespace");
-    const bool in_query = !wishes.value("ns").empty();
+    const bool in_query = !params.value("ns").empty();
     if (!in_query && (field == nullptr || field->empty())) return std::nullopt;
     const std::string where =
         in_query ? R"(query parameter: "ns")" : R"(header: "X-Consul-Namespace")";
-    return Refusal{
+    return ErrorReply{
         400, "Bad request: Invalid " + where + " - Namespaces are a Consul Enterprise feature"};
 }
 
@@ -149,35 +150,36 @@ std::optional<Refusal> names_a_namespace(const Request& request, const Wishes& w
 
 std::span<const Route> routes() { return served_routes; }
 
-void dispatch(const CallPtr& call) {
+void dispatch(const CallPtr& call, std::size_t first_route) {
     const Request& request = call->request;
     const auto path = percent_decode(request.path());
-    const Wishes wishes(request.query());
-    if (!path || !path->starts_with('/') || !wishes.is_sound())
-        return refuse(call, {400, "400 Bad Request"});
-    if (!valid_utf8(*path)) return refuse(call, {400, "the path is not valid UTF-8"});
-    if (!is_printable(*path)) return refuse(call, {400});
-    if (const auto clean = cleaned(*path); clean != *path)
-        return call->respond(moved_to(request, clean));
+    const QueryString params(request.query());
+    if (!path || !path->starts_with('/') || !params.is_valid())
+        return send_error(call, {400, "400 Bad Request"});
+    if (!valid_utf8(*path)) return send_error(call, {400, "the path is not valid UTF-8"});
+    if (!is_printable(*path)) return send_error(call, {400});
+    if (const auto clean = clean_path(*path); clean != *path)
+        return call->respond(redirect_to(request, clean));
 
     for (std::size_t i = 0; i < served_routes.size(); ++i) {
         const Route& route = served_routes.at(i);
-        if (route.method != request.method || !leads_to(*path, route)) continue;
-        call->route = api::routes().size() + 1 + i;
+        if (route.method != request.method || !matches_route(*path, route)) continue;
+        call->route = first_route + i;
+        call->auth.route = &route;
         call->name = path->substr(route.path.size());
-        if (const auto refusal = names_a_namespace(request, wishes)) return refuse(call, *refusal);
-        // Consul ignores them at keys and sessions. Elsewhere a whole list must not pass for a
-        // part.
-        const bool filters = !wishes.value("filter").empty() || !wishes.value("node-meta").empty();
+        if (const auto error = reject_namespace(request, params)) return send_error(call, *error);
+        // Consul ignores filters for keys and sessions. Elsewhere, a client must not mistake a
+        // complete list for a filtered one.
+        const bool filters = !params.value("filter").empty() || !params.value("node-meta").empty();
         if (filters && route.method == Method::get && !path->starts_with("/v1/kv/") &&
             !path->starts_with("/v1/session/"))
-            return refuse(call,
-                          {400, "Gavel does not support the filter and node-meta parameters"});
-        const auto index = parse_go_number(wishes.value("index"));
+            return send_error(call,
+                              {400, "Gavel does not support the filter and node-meta parameters"});
+        const auto index = parse_go_number(params.value("index"));
         call->asks_to_wait = route.method == Method::get && index && *index != 0;
-        return admit(call, route);
+        return admit_request(call, route, dispatch_to_handler);
     }
-    call->respond(unserved(request, *path));
+    call->respond(no_route_response(request, *path));
 }
 
 }  // namespace gavel::api::consul

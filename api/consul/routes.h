@@ -2,15 +2,15 @@
 
 #include <span>
 
-#include "api/router.h"
+#include "api/route.h"
 
-// Consul's HTTP API over Gavel's state (docs/consul.md). It shares the server, the gate and the way
-// of a command with Gavel's own API.
+// This folder implements Consul's HTTP API on Gavel's state (docs/consul.md). It shares the server,
+// authorisation and the write path with Gavel's own API.
 namespace gavel::api::consul {
 
-// Call::route counts them on behind Gavel's own.
 std::span<const Route> routes();
 
-void dispatch(const CallPtr& call);
+// Call::route numbers these routes from `first_route`.
+void dispatch(const CallPtr& call, std::size_t first_route);
 
 }  // namespace gavel::api::consul

@@ -1,13 +1,13 @@
 #pragma once
 
-#include "api/consul/answers.h"
+#include "api/consul/responses.h"
 #include "base/result.h"
 #include "statemachine/commands.h"
 
 namespace gavel::api::consul {
 
-// The body of PUT /v1/session/create. `status` names the nodes.
-Result<statemachine::OpenSession, Refusal> read_session(const Call& call,
-                                                        const core::Status& status);
+// Parses the body of PUT /v1/session/create. `status` provides the node names.
+Result<statemachine::OpenSession, ErrorReply> parse_session_body(const Call& call,
+                                                                 const core::Status& status);
 
 }  // namespace gavel::api::consul

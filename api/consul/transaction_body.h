@@ -3,15 +3,15 @@
 #include <string>
 #include <vector>
 
-#include "api/consul/answers.h"
+#include "api/consul/responses.h"
 #include "base/result.h"
 #include "statemachine/commands.h"
 
 namespace gavel::api::consul {
 
-// The body of PUT /v1/txn.
+// The parsed body of PUT /v1/txn.
 struct TransactionBody {
-    // What errors quote of an operation.
+    // The original texts of an operation, which error messages quote.
     struct Spelling {
         std::string verb{};
         std::string session{};
@@ -20,6 +20,6 @@ struct TransactionBody {
     std::vector<Spelling> spellings{};
 };
 
-Result<TransactionBody, Refusal> read_transaction(const Call& call);
+Result<TransactionBody, ErrorReply> parse_transaction_body(const Call& call);
 
 }  // namespace gavel::api::consul

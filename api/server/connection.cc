@@ -10,7 +10,7 @@ void StreamConnection::start() {
     configure(stream_.socket());
     if (!stream_.may_speak_tls()) return serve();
     set_deadline(place_ ? services.options.idle_time : services.options.linger_time);
-    stream_.async_listen_in([me = self()](bool is_tls) {
+    stream_.async_detect_tls([me = self()](bool is_tls) {
         if (me->phase_ != Phase::closed) is_tls ? me->shake_hands() : me->serve();
     });
 }
@@ -19,18 +19,18 @@ void StreamConnection::sweep(steady_clock::time_point now) {
     if (is_sending()) note_progress(now);
     if (lingers_until_taken_ && bytes_unacknowledged(stream_.socket()) == 0) return close();
     if (now >= deadline_ || is_in_the_way(now)) return on_deadline();
-    stream_.keep_caller_known(now);
-    if (phase_ == Phase::streaming) witness_.keep_known(*this, now);
-    if (stream_.is_to_be_judged_again()) judge_in_turn();
+    stream_.refresh_caller_report(now);
+    if (phase_ == Phase::streaming) auditor_.refresh_anonymous(*this, now);
+    if (stream_.needs_revalidation()) judge_in_turn();
     // A wait that goes on: find out if the client has gone. Short ones need not ask.
     if (phase_ != Phase::handling) return;
     if (half_closed_) return send_ahead();
     skip_empty_lines();
     if (filled_ == 0) return read();
     // What was sent ahead stays unread, so the end behind it has to be asked for.
-    const Presence client = presence_of(stream_.socket());
-    if (client == Presence::gone) return close();
-    if (client == Presence::may_have_gone) send_ahead();
+    const ClientState client = probe_client(stream_.socket());
+    if (client == ClientState::disconnected) return close();
+    if (client == ClientState::maybe_disconnected) send_ahead();
 }
 
 void StreamConnection::drain() {
@@ -45,13 +45,14 @@ void StreamConnection::drain() {
 void StreamConnection::close() {
     const Phase was = std::exchange(phase_, Phase::closed);
     if (was == Phase::closed) return;
-    if (was == Phase::reading && stream_.session() != nullptr) stream_.session()->say_goodbye();
+    if (was == Phase::reading && stream_.session() != nullptr)
+        stream_.session()->send_close_notify();
     close_now(stream_.socket());
     tell_stream_gone();
     place_.reset();
     waiting.reset();
     watching.reset();
-    pass.place.reset();
+    auth.stream_slot.reset();
     worker_->remove(this);
 }
 
@@ -63,19 +64,19 @@ void StreamConnection::set_deadline(std::chrono::milliseconds time) {
 // It holds bytes that others are refused for, and does not get on.
 bool StreamConnection::is_in_the_way(steady_clock::time_point now) const {
     if (now - progressed_at_ < services.options.pressed_time) return false;
-    if (shaking_ != nullptr) return worker_->handshakes().is_crowded();
+    if (shaking_ != nullptr) return worker_->handshakes().has_waiters();
     if (phase_ == Phase::reading) return body_share_ && worker_->shared().bodies.is_spent();
     if (!is_sending() || has_own_limit() || !services.answers.is_spent()) return false;
-    return streaming_ ? streaming_->output.bytes() > Budget::small_bytes : output_.holds_a_share();
+    return streaming_ ? streaming_->output.bytes() > Budget::small_bytes : output_.holds_budget();
 }
 
 void StreamConnection::shake_hands() {
     if (place_ != nullptr) set_deadline(services.options.header_time);
-    worker_->handshakes().enter([me = self()](HandshakeLine::Place place) {
+    worker_->handshakes().acquire([me = self()](HandshakeLimiter::Permit place) {
         if (me->phase_ == Phase::closed) return;
         me->shaking_ = std::move(place);
         me->progressed_at_ = steady_clock::now();
-        me->stream_.shake_hands([me](bool is_shaken) {
+        me->stream_.handshake([me](bool is_shaken) {
             me->shaking_.reset();
             if (me->phase_ != Phase::closed) is_shaken ? me->serve() : me->linger();
         });
@@ -103,9 +104,9 @@ void StreamConnection::on_deadline() {
 
 // A write has its time for as long as the client takes anything.
 void StreamConnection::note_progress(steady_clock::time_point now) {
-    const auto made = progress_.look(bytes_unacknowledged(stream_.socket()));
+    const auto made = progress_.sample(bytes_unacknowledged(stream_.socket()));
     if (made.any || has_own_limit()) deadline_ = now + services.options.write_time;
-    if (made.a_stride) progressed_at_ = now;
+    if (made.full_stride) progressed_at_ = now;
 }
 
 // The rest of the last answer may still be in the kernel, and the next request on its way.
@@ -138,8 +139,8 @@ void StreamConnection::tell_stream_gone() {
 }
 
 std::shared_ptr<Connection> make_connection(std::shared_ptr<Worker> worker, Worker::Socket socket,
-                                            Arrival arrival, std::shared_ptr<void> place) {
-    return std::make_shared<StreamConnection>(std::move(worker), std::move(socket), arrival,
+                                            ConnectionOrigin origin, std::shared_ptr<void> place) {
+    return std::make_shared<StreamConnection>(std::move(worker), std::move(socket), origin,
                                               std::move(place));
 }
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "api/access/audit_line.h"
+#include "api/access/audit.h"
 #include "api/call.h"
 #include "api/server/door.h"
 #include "api/server/output.h"
@@ -24,13 +24,13 @@ namespace gavel::api {
 // the answer.
 class StreamConnection final : public Call, public Connection {
 public:
-    StreamConnection(std::shared_ptr<Worker> worker, Worker::Socket socket, Arrival arrival,
+    StreamConnection(std::shared_ptr<Worker> worker, Worker::Socket socket, ConnectionOrigin origin,
                      std::shared_ptr<void> place)
-        : Call(worker->services(arrival)),
+        : Call(worker->services(origin)),
           worker_(std::move(worker)),
-          stream_(std::move(socket), arrival, services.options.tls, services.metrics),
+          stream_(std::move(socket), origin, services.options.tls, services.metrics),
           place_(std::move(place)) {
-        speaks_consul = arrival.speaks_consul;
+        speaks_consul = origin.speaks_consul;
     }
 
     // Connection.
@@ -139,7 +139,7 @@ private:
     void tell_drained();
 
     std::shared_ptr<Worker> worker_;  // Before the stream, which needs its loop to the end.
-    Wire stream_;
+    ClientStream stream_;
     bool reading_{};      // A read is under way; it may be ahead of its time.
     bool closing_{};      // The connection ends with the present answer.
     bool continued_{};    // 100 was sent for the present request.
@@ -147,18 +147,18 @@ private:
     bool lingers_until_taken_{};
     bool awaits_judgement_{};
     bool is_untold_{};
-    Witness witness_{};
+    ConnectionAuditor auditor_{};
     std::size_t sent_ahead_{};  // Bytes of the next answer that left before it was made.
     unsigned probes_due_{};     // Ever fewer of them are sent.
     Phase phase_{Phase::reading};
     std::shared_ptr<void> place_;  // Among the bounded number of connections.
-    HandshakeLine::Place shaking_{};
+    HandshakeLimiter::Permit shaking_{};
     std::unique_ptr<RequestParser> parser_{};
     std::string input_{};  // Its first `filled_` bytes are not parsed yet.
     std::size_t filled_{};
     std::size_t lingered_{};
     Budget::Share body_share_{};
-    AnswerOutput output_{};
+    ResponseOutput output_{};
     OutputProgress progress_{};
     steady_clock::time_point progressed_at_{};
     std::unique_ptr<Streaming> streaming_{};

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "api/consul/answers.h"
-#include "api/consul/wishes.h"
+#include "api/consul/request.h"
+#include "api/consul/responses.h"
 #include "api/server/connection.h"
 
 namespace gavel::api {
@@ -14,7 +14,7 @@ void StreamConnection::respond(Response response) {
     waiting.reset();
     // A query gives its turn back now, and not with the next request on this connection.
     if (speaks_consul) watching.reset();
-    pass.place.reset();
+    auth.stream_slot.reset();
     note(response);
     let_go_of_body();
     closing_ = closing_ || response.close || !request.keep_alive || worker_->draining();
@@ -31,7 +31,7 @@ void StreamConnection::respond(Response response) {
 }
 
 Response StreamConnection::answer_to(const Problem& problem) const {
-    return speaks_consul ? consul::answer_to(problem) : to_response(problem, request_id);
+    return speaks_consul ? consul::problem_to_response(problem) : to_response(problem, request_id);
 }
 
 void StreamConnection::fail(const Problem& problem) {
@@ -42,7 +42,7 @@ void StreamConnection::fail(const Problem& problem) {
 
 CommonFields StreamConnection::common(const Response& response, bool streamed) {
     const auto& origins = services.options.origins;
-    const bool hides = is_of_a_stranger || pass.is_outsider();
+    const bool hides = is_of_a_stranger || auth.is_unprivileged();
     return {.date = worker_->date(),
             .request_id = request_id,
             .applied = hides ? 0 : response.applied.value_or(revision),
@@ -52,13 +52,13 @@ CommonFields StreamConnection::common(const Response& response, bool streamed) {
             .streamed = streamed,
             .origin = listed_origin(request, origins),
             .depends_on_origin = !origins.empty(),
-            .depends_on_caller = pass.is_judged,
-            .is_partial = pass.is_partial && response.status == 200};
+            .depends_on_caller = auth.is_enforced,
+            .is_partial = auth.is_partial && response.status == 200};
 }
 
 // Also when the client has gone: what it asked for may have been done.
 void StreamConnection::tell_witness(unsigned status) {
-    if (std::exchange(is_untold_, false)) witness_.tell(*this, status);
+    if (std::exchange(is_untold_, false)) auditor_.record(*this, status);
 }
 
 void StreamConnection::note(const Response& response) {
@@ -69,7 +69,7 @@ void StreamConnection::note(const Response& response) {
     const auto& log = services.options.access_log;
     if (!log) return;
     const auto* trace = request.header("traceparent");
-    const std::string discreet = speaks_consul ? consul::without_token(request.target) : "";
+    const std::string discreet = speaks_consul ? consul::redact_token(request.target) : "";
     log({.method = to_string(request.method),
          .target = speaks_consul ? discreet : request.target,
          .status = status,
@@ -81,7 +81,7 @@ void StreamConnection::note(const Response& response) {
 
 // What has happened since a new revocation list waits until the client is judged by it.
 bool StreamConnection::may_write_at_once() {
-    return worker_->may_write_at_once() && !stream_.is_to_be_judged_again();
+    return worker_->may_write_at_once() && !stream_.needs_revalidation();
 }
 
 // Most answers fit into the kernel at once, and need no round of the loop. Nothing is read or
@@ -100,7 +100,8 @@ bool StreamConnection::has_sent_whole_answer() {
 void StreamConnection::write() {
     const auto buffers = output_.buffers();
     // In the kernel it would take as much memory, beside the budget.
-    if (buffers.back().size() > write_bytes_max) bound_unsent(stream_.socket(), write_bytes_max);
+    if (buffers.back().size() > write_bytes_max)
+        limit_unsent_bytes(stream_.socket(), write_bytes_max);
     send(buffers, &StreamConnection::on_written);
 }
 
@@ -109,7 +110,7 @@ void StreamConnection::on_written(error_code error, std::size_t count) {
     if (error) return close();
     services.metrics.bytes_out.fetch_add(count, std::memory_order_relaxed);
     output_.on_written();
-    if (count > write_bytes_max) bound_unsent(stream_.socket(), 0);
+    if (count > write_bytes_max) limit_unsent_bytes(stream_.socket(), 0);
     if (!closing_) return next_request();
     if (worker_->draining() && has_unsent_bytes(stream_.socket())) return linger_until_taken();
     linger();

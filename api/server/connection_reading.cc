@@ -6,8 +6,8 @@
 #include <cstring>
 #include <utility>
 
-#include "api/access/gate.h"
-#include "api/consul/wishes.h"
+#include "api/access/authorisation.h"
+#include "api/consul/request.h"
 #include "api/router.h"
 #include "api/server/connection.h"
 #include "base/let_go.h"
@@ -27,7 +27,7 @@ Problem no_room_for_request() {
 }  // namespace
 
 void StreamConnection::serve() {
-    is_of_a_stranger = stream_.is_of_a_stranger();
+    is_of_a_stranger = stream_.is_untrusted();
     if (place_ == nullptr) return turn_away();
     // A first request is read even when the server stops: a probe is to learn just that.
     set_deadline(services.options.idle_time);
@@ -59,7 +59,7 @@ void StreamConnection::read_after_the_others() {
 
 // An idle connection holds little.
 void StreamConnection::give_back_room() {
-    output_.give_back_room(false);
+    output_.shrink(false);
     if (!reading_ && input_.size() > input_bytes_idle) let_go_of(input_);
 }
 
@@ -116,7 +116,7 @@ void StreamConnection::on_half_close() {
 void StreamConnection::send_ahead() {
     constexpr std::string_view beginning = "HTTP/1.";
     if (sent_ahead_ == beginning.size() || !std::has_single_bit(++probes_due_)) return;
-    sent_ahead_ += send_if_there_is_room(stream_, beginning.substr(sent_ahead_, 1));
+    sent_ahead_ += try_send(stream_, beginning.substr(sent_ahead_, 1));
 }
 
 // RFC 9112, section 2.2: some clients end a body with an empty line that does not belong to it.
@@ -148,7 +148,7 @@ void StreamConnection::parse() {
     if (!make_room_for_body(before)) return refuse_part(no_room_for_request());
     if (parser_->state() == RequestParser::State::complete) return handle();
     // Its body would take room from the others.
-    if (is_of_a_stranger && parser_->header_complete()) return refuse_part(stream_.refusal());
+    if (is_of_a_stranger && parser_->header_complete()) return refuse_part(stream_.rejection());
     if (in_header && parser_->header_complete()) set_deadline(options.body_time);
     if (parser_->wants_continue() && !std::exchange(continued_, true)) return say_continue();
     read();
@@ -191,10 +191,10 @@ void StreamConnection::begin() {
     route = routes().size();
     request_id = given_request_id(request);
     if (request_id.empty()) worker_->append_request_id(request_id);
-    if (speaks_consul) consul::adopt(request);
-    begin_pass(*this, stream_.proofs(), before, started_);
+    if (speaks_consul) consul::normalise_headers(request);
+    authenticate(*this, stream_.credentials(), before, started_);
     is_untold_ = true;
-    if (!witness_.knows_address()) witness_.set_address(stream_.address());
+    if (!auditor_.has_address()) auditor_.set_address(stream_.address());
 }
 
 void StreamConnection::handle() {
@@ -214,7 +214,7 @@ void StreamConnection::handle_large_body() {
     if (steady_clock::now() - started_ >= services.options.request_timeout / 2) {
         return respond(answer_to(no_room_for_request()));
     }
-    look_at_book(*this);
+    identify_caller(*this);
     dispatch(shared_from_this());
     // A wait may take minutes, and its command has all that it needs.
     if (waiting != nullptr) let_go_of_body();
@@ -226,7 +226,7 @@ void StreamConnection::let_go_of_body() {
 }
 
 DoorRules StreamConnection::door_rules() const {
-    return {stream_.is_for_this_machine(), services.options.hosts, services.options.origins};
+    return {stream_.is_local(), services.options.hosts, services.options.origins};
 }
 
 // What was sent cannot be understood, or is too much, or not all: where the next request starts

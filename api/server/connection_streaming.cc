@@ -38,12 +38,12 @@ bool StreamConnection::write_stream(std::shared_ptr<const std::string> piece) {
     const auto& options = services.options;
     const auto most = streaming_->awaits_turn
                           ? options.change_bytes_max
-                          : options.stream_bytes_max + streaming_->output.excused();
+                          : options.stream_bytes_max + streaming_->output.exempt_bytes();
     if (streaming_->output.bytes() > most) return false;
     // One large value must not make a quick client look slow while it is on its way.
     const bool is_large = piece->size() > options.stream_bytes_max / 2;
     streaming_->output.add(std::move(piece));
-    if (is_large) streaming_->output.excuse_once();
+    if (is_large) streaming_->output.exempt_once();
     flush();
     return true;
 }
@@ -63,7 +63,7 @@ void StreamConnection::let_go_of_request() {
     let_go_of(request.target);
     let_go_of(request.headers);
     parameters = {};
-    output_.give_back_room(true);
+    output_.shrink(true);
     filled_ = 0;
     if (reading_) return;
     let_go_of(input_);
@@ -77,7 +77,7 @@ void StreamConnection::flush() {
         out.awaits_turn = true;
         return worker_->in_turn(std::min(out.output.bytes(), write_bytes_max), [me = self()] {
             me->streaming_->awaits_turn = false;
-            me->streaming_->output.excuse();
+            me->streaming_->output.exempt();
             if (!me->stream_.is_still_trusted()) me->close();
             if (me->phase_ == Phase::streaming) me->flush_in_turn();
         });

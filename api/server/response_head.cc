@@ -1,6 +1,6 @@
 #include "api/server/response_head.h"
 
-#include "api/access/discretion.h"
+#include "api/access/redaction.h"
 #include "base/joined.h"
 
 namespace gavel::api {

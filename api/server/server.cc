@@ -61,14 +61,14 @@ public:
     void start() {
         for (auto& [port, speaks_consul] : ports_) {
             const bool is_loopback = port.local_endpoint().address().is_loopback();
-            const Arrival arrival{.by = is_loopback ? Arrival::By::loopback : Arrival::By::network,
-                                  .speaks_consul = speaks_consul};
-            accept(port, pauses_.emplace_back(first().context()),
-                   [arrival](int) { return arrival; });
+            const ConnectionOrigin origin{.kind = is_loopback ? ConnectionOrigin::Kind::loopback
+                                                              : ConnectionOrigin::Kind::network,
+                                          .speaks_consul = speaks_consul};
+            accept(port, pauses_.emplace_back(first().context()), [origin](int) { return origin; });
         }
         if (socket_) {
             accept(socket_->acceptor(), pauses_.emplace_back(first().context()),
-                   std::bind_front(&SocketUsers::arrival_of, SocketUsers::of_this_process()));
+                   std::bind_front(&SocketUsers::origin_of, SocketUsers::for_this_process()));
         }
         for (auto& worker : workers_) {
             threads_.emplace_back([worker] {
@@ -94,27 +94,27 @@ private:
     Worker& first() { return *workers_.front(); }
 
     // Takes turns: connections are many and alike.
-    template <class Acceptor, class ArrivalOf>
-    void accept(Acceptor& acceptor, asio::steady_timer& pause, ArrivalOf arrival_of) {
+    template <class Acceptor, class OriginOf>
+    void accept(Acceptor& acceptor, asio::steady_timer& pause, OriginOf origin_of) {
         // A connection taken just before the listener closed may be worked off only after.
         if (!acceptor.is_open()) return;
         auto& worker = *workers_[next_++ % workers_.size()];
-        acceptor.async_accept(worker.context(), [this, &acceptor, &pause, &worker, arrival_of](
+        acceptor.async_accept(worker.context(), [this, &acceptor, &pause, &worker, origin_of](
                                                     error_code error, Worker::Socket socket) {
             if (error == asio::error::operation_aborted) return;
-            if (error) return accept_later(acceptor, pause, arrival_of);
+            if (error) return accept_later(acceptor, pause, origin_of);
             shared_->metrics.accepted.fetch_add(1, std::memory_order_relaxed);
-            const Arrival arrival = arrival_of(socket.native_handle());
-            worker.adopt(std::move(socket), arrival);
-            accept(acceptor, pause, arrival_of);
+            const ConnectionOrigin origin = origin_of(socket.native_handle());
+            worker.adopt(std::move(socket), origin);
+            accept(acceptor, pause, origin_of);
         });
     }
 
-    template <class Acceptor, class ArrivalOf>
-    void accept_later(Acceptor& acceptor, asio::steady_timer& pause, ArrivalOf arrival_of) {
+    template <class Acceptor, class OriginOf>
+    void accept_later(Acceptor& acceptor, asio::steady_timer& pause, OriginOf origin_of) {
         pause.expires_after(accept_pause);
-        pause.async_wait([this, &acceptor, &pause, arrival_of](error_code error) {
-            if (!error) accept(acceptor, pause, arrival_of);
+        pause.async_wait([this, &acceptor, &pause, origin_of](error_code error) {
+            if (!error) accept(acceptor, pause, origin_of);
         });
     }
 

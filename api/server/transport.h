@@ -11,9 +11,9 @@
 #include <cstdint>
 #include <string_view>
 
-#include "api/server/wire.h"
+#include "api/server/client_stream.h"
 
-// What a connection needs of the transport below it.
+// These are the socket operations that a connection needs.
 namespace gavel::api {
 
 inline void configure(Worker::Socket& socket) {
@@ -21,21 +21,22 @@ inline void configure(Worker::Socket& socket) {
     socket.set_option(boost::asio::ip::tcp::no_delay(true), ignored);
 }
 
-inline void shut_down_sending(Wire& wire) {
-    if (wire.session() != nullptr) wire.session()->say_goodbye();
+inline void shut_down_sending(ClientStream& stream) {
+    if (stream.session() != nullptr) stream.session()->send_close_notify();
     boost::system::error_code ignored;
-    wire.socket().shutdown(boost::asio::socket_base::shutdown_send, ignored);
+    stream.socket().shutdown(boost::asio::socket_base::shutdown_send, ignored);
 }
 
-// The next write has to begin with what was not sent, for TLS may have made a record of it.
-inline std::size_t send_if_there_is_room(Wire& wire, std::string_view text) {
-    if (wire.session() != nullptr) return wire.session()->write(text).bytes;
+// The next write must start with the unsent bytes, because TLS may already have put them in a
+// record.
+inline std::size_t try_send(ClientStream& stream, std::string_view text) {
+    if (stream.session() != nullptr) return stream.session()->write(text).bytes;
     boost::system::error_code ignored;
-    wire.socket().non_blocking(true, ignored);
-    return wire.socket().write_some(boost::asio::buffer(text), ignored);
+    stream.socket().non_blocking(true, ignored);
+    return stream.socket().write_some(boost::asio::buffer(text), ignored);
 }
 
-// Gives the bytes that the kernel took. An error shows at the next write.
+// Returns the number of bytes that the kernel accepted. The next write reports any error.
 inline std::size_t send_without_waiting(Worker::Socket& socket, boost::asio::const_buffer bytes) {
     const ssize_t count =
         ::send(socket.native_handle(), bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -47,35 +48,38 @@ inline void close_now(Worker::Socket& socket) {
     socket.close(ignored);
 }
 
-enum class Presence : std::uint8_t { there, may_have_gone, gone };
+enum class ClientState : std::uint8_t { connected, maybe_disconnected, disconnected };
 
-// Without reading anything.
-inline Presence presence_of(Worker::Socket& socket) {
-    pollfd asked{.fd = socket.native_handle(), .events = POLLRDHUP, .revents = 0};
-    if (::poll(&asked, 1, 0) > 0) {
-        return asked.revents == POLLRDHUP ? Presence::may_have_gone : Presence::gone;
+// Checks whether the client is still connected, without reading from the socket.
+inline ClientState probe_client(Worker::Socket& socket) {
+    pollfd request{.fd = socket.native_handle(), .events = POLLRDHUP, .revents = 0};
+    if (::poll(&request, 1, 0) > 0) {
+        return request.revents == POLLRDHUP ? ClientState::maybe_disconnected
+                                            : ClientState::disconnected;
     }
-    // Its end may be stuck behind what the kernel has no room for.
-    constexpr std::size_t much = 32U << 10U;
+    // The client's FIN may be stuck behind data that does not fit into the receive buffer.
+    constexpr std::size_t backlog_bytes = 32U << 10U;
     boost::system::error_code ignored;
-    return socket.available(ignored) < much ? Presence::there : Presence::may_have_gone;
+    return socket.available(ignored) < backlog_bytes ? ClientState::connected
+                                                     : ClientState::maybe_disconnected;
 }
 
-// What the kernel holds for the client: megabytes, so a slow one takes long to make room for more.
+// Returns the size of the kernel's send queue. It can hold megabytes, so a slow client may read for
+// a long time before the next write completes.
 inline std::size_t bytes_unacknowledged(Worker::Socket& socket) {
     int bytes = 0;
     return ::ioctl(socket.native_handle(), SIOCOUTQ, &bytes) == 0 ? static_cast<std::size_t>(bytes)
                                                                   : 0;
 }
 
-// False for a Unix socket, whose writes go straight to the client's end.
+// This is always false for a Unix socket, whose writes go directly to the receiver.
 inline bool has_unsent_bytes(Worker::Socket& socket) {
     int bytes = 0;
     return ::ioctl(socket.native_handle(), SIOCOUTQNSD, &bytes) == 0 && bytes > 0;
 }
 
-// The kernel takes about so much that it cannot send yet. 0: as much as it likes.
-inline void bound_unsent(Worker::Socket& socket, int bytes) {
+// Limits the unsent bytes that the kernel accepts. A value of 0 removes the limit.
+inline void limit_unsent_bytes(Worker::Socket& socket, int bytes) {
     ::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes, sizeof bytes);
 }
 

@@ -71,7 +71,7 @@ void Worker::run() {
     }
 }
 
-Services Worker::services(const Arrival& arrival) {
+Services Worker::services(const ConnectionOrigin& origin) {
     return {shared_->gateway,
             *this,
             hub_,
@@ -79,13 +79,13 @@ Services Worker::services(const Arrival& arrival) {
             shared_->waits,
             shared_->watches,
             shared_->backups,
-            arrival.speaks_consul ? shared_->options_for_consul : shared_->options,
+            origin.speaks_consul ? shared_->options_for_consul : shared_->options,
             shared_->schemas,
             shared_->answers,
-            shared_->ledger,
-            second_look_,
+            shared_->rate_limiter,
+            auth_refresh_,
             shared_->agent,
-            turns_};
+            large_reads_};
 }
 
 bool Worker::put_in(Mail mail) {
@@ -234,11 +234,11 @@ void Worker::sweep() {
     tell_watchers([&] { hub_.tick(now); });
 }
 
-void Worker::adopt(Socket socket, Arrival arrival) {
+void Worker::adopt(Socket socket, ConnectionOrigin origin) {
     auto place = shared_->connections.take();
-    if (!place && arrival.is_of_an_operator) place = shared_->spare_connections.take();
+    if (!place && origin.is_operator) place = shared_->spare_connections.take();
     auto connection =
-        make_connection(shared_from_this(), std::move(socket), arrival, std::move(place));
+        make_connection(shared_from_this(), std::move(socket), origin, std::move(place));
     ++open_;
     post([this, connection = std::move(connection)] {
         if (finishing_) return connection->close();

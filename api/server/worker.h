@@ -14,16 +14,16 @@
 #include <unordered_set>
 #include <vector>
 
-#include "api/access/ledger.h"
-#include "api/access/second_look.h"
+#include "api/access/auth_refresh.h"
+#include "api/access/rate_limiter.h"
 #include "api/call.h"
 #include "api/consul/agent.h"
-#include "api/consul/turns.h"
+#include "api/consul/large_read_limiter.h"
 #include "api/json/schema_book.h"
 #include "api/metrics.h"
-#include "api/server/arrival.h"
-#include "api/server/chores.h"
-#include "api/server/handshake_line.h"
+#include "api/server/connection_origin.h"
+#include "api/server/handshake_limiter.h"
+#include "api/server/sliced_task_queue.h"
 #include "api/server/timers.h"
 #include "api/watch/watch_hub.h"
 
@@ -57,7 +57,7 @@ struct ServerShared {
     Budget bodies{options.bodies_bytes_max};
     Budget answers{options.answers_bytes_max};
     SchemaBook schemas;
-    Ledger ledger;
+    RateLimiter rate_limiter;
     consul::Agent agent;
 };
 
@@ -79,7 +79,9 @@ public:
     void post(Task task) override;
     void post_fenced(Task task) override;
     Timer after(std::chrono::milliseconds delay, Task task) override;
-    void in_turn(std::size_t bytes, Task task) override { chores_.add(bytes, std::move(task)); }
+    void in_turn(std::size_t bytes, Task task) override {
+        sliced_tasks_.add(bytes, std::move(task));
+    }
     void read_with_others(core::ReadOptions options, core::Query query) override;
     void submit_with_others(core::Gateway::Submit&& submit) override;
     // Handed over in one go. With more, the core and the disks would idle while this thread reads.
@@ -87,10 +89,10 @@ public:
 
     boost::asio::io_context& context() { return context_; }
     ServerShared& shared() { return *shared_; }
-    Services services(const Arrival& arrival);
+    Services services(const ConnectionOrigin& origin);
 
     // From any thread.
-    void adopt(Socket socket, Arrival arrival);
+    void adopt(Socket socket, ConnectionOrigin origin);
     void drain();
     void close_all();
     void finish();
@@ -100,7 +102,7 @@ public:
 
     // For connections, on the worker's thread.
     void remove(Connection* connection);
-    HandshakeLine& handshakes() { return handshakes_; }
+    HandshakeLimiter& handshakes() { return handshakes_; }
     bool draining() const { return draining_; }
     // Where many watchers are told in one go, all but the first write in their turn.
     bool may_write_at_once() { return !tells_watchers_ || ++watchers_told_ <= 64; }
@@ -130,15 +132,15 @@ private:
     std::shared_ptr<ServerShared> shared_;
     boost::asio::io_context context_;
     boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
-    Chores chores_{context_};
-    HandshakeLine handshakes_{shared_->options.handshakes_max};
+    SlicedTaskQueue sliced_tasks_{context_};
+    HandshakeLimiter handshakes_{shared_->options.handshakes_max};
     std::vector<core::Gateway::Read> reads_{};  // They are about to be handed over when not empty.
     std::vector<core::Gateway::Submit> submits_{};  // Likewise.
     bool tells_watchers_{};
     std::size_t watchers_told_{};
     WatchHub hub_{};
-    consul::Turns turns_{};
-    SecondLook second_look_{};
+    consul::LargeReadLimiter large_reads_{};
+    AuthRefresh auth_refresh_{};
     std::shared_ptr<void> subscription_{};
     std::unordered_map<Connection*, std::shared_ptr<Connection>> connections_{};
     std::unordered_set<Connection*> late_{};  // Came after drain().
@@ -167,6 +169,6 @@ private:
 };
 
 std::shared_ptr<Connection> make_connection(std::shared_ptr<Worker> worker, Worker::Socket socket,
-                                            Arrival arrival, std::shared_ptr<void> place);
+                                            ConnectionOrigin origin, std::shared_ptr<void> place);
 
 }  // namespace gavel::api

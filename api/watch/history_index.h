@@ -5,31 +5,31 @@
 #include <utility>
 #include <vector>
 
-#include "api/watch/watch_filter.h"
+#include "core/watch/watch_filter.h"
 #include "statemachine/machine.h"
 
 namespace gavel::api {
 
-// Which names changed in which stretch of the history, so that a watcher who resumes skips what
-// holds nothing for it. Watchers make it as they need it: it costs a write nothing. Used by
-// queries, so on the core thread only.
+// Records which names changed in each segment of the history, so that a resuming watch can skip
+// irrelevant segments. Watches build it on demand, so it adds no cost to writes. The WatchHub owns
+// it, but only queries use it, on the core thread.
 class HistoryIndex {
 public:
-    // `filter` wants nothing above `after` and up to the revision that this gives.
-    statemachine::Revision skip(const statemachine::Machine& state, const WatchFilter& filter,
+    // Returns a revision such that `filter` matches nothing above `after` and up to that revision.
+    statemachine::Revision skip(const statemachine::Machine& state, const core::WatchFilter& filter,
                                 statemachine::Revision after);
 
 private:
-    struct Stretch {
-        statemachine::Revision through{};  // It begins behind the one before.
-        std::vector<std::pair<Subject::Kind, std::string>> subjects{};  // Sorted.
+    struct Segment {
+        statemachine::Revision through{};  // The segment starts after the previous one.
+        std::vector<std::pair<core::Subject::Kind, std::string>> subjects{};  // These are sorted.
 
-        bool concerns(const WatchFilter& filter) const;
+        bool matches(const core::WatchFilter& filter) const;
     };
 
-    void grow(const statemachine::Machine& state);
+    void extend(const statemachine::Machine& state);
 
-    std::deque<Stretch> stretches_;  // The first one begins at the history's floor, or before it.
+    std::deque<Segment> segments_;  // The first segment starts at or before the history floor.
 };
 
 }  // namespace gavel::api

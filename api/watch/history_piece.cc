@@ -34,7 +34,7 @@ HistoryPiece HistoryPiece::read(const statemachine::Machine& state, statemachine
     return piece;
 }
 
-std::size_t HistoryPiece::weight_from(std::size_t first, const WatchFilter& filter) const {
+std::size_t HistoryPiece::weight_from(std::size_t first, const core::WatchFilter& filter) const {
     constexpr std::size_t few_events = 256;
     std::size_t events = 0;
     for (std::size_t at = first; at < changes.size(); ++at)

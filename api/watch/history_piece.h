@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <vector>
 
-#include "api/watch/watch_filter.h"
+#include "core/watch/watch_filter.h"
 #include "statemachine/machine.h"
 
 namespace gavel::api {
@@ -18,7 +18,7 @@ struct HistoryPiece {
 
     // What a search of the largest revision from `first` on costs, as Mailbox::in_turn counts. 0:
     // so little that it needs no turn.
-    std::size_t weight_from(std::size_t first, const WatchFilter& filter) const;
+    std::size_t weight_from(std::size_t first, const core::WatchFilter& filter) const;
 
     // A stream keeps its piece alive for as long as its client takes to read it.
     static constexpr std::size_t bytes_for_a_stream = 512U << 10U;

@@ -102,7 +102,7 @@ void HistoryStream::send_kept() {
 
 void HistoryStream::read_on() {
     reading_ = true;
-    hub().start_line().enter(call(), [self = shared_from_this(), this] { read_now(); });
+    hub().start_limiter().schedule(call(), [self = shared_from_this(), this] { read_now(); });
 }
 
 void HistoryStream::read_now() {

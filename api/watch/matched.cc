@@ -10,7 +10,7 @@ using statemachine::Event;
 
 std::size_t bytes_of(const Event& event) {
     const auto* put = std::get_if<statemachine::KeyPutEvent>(&event.body);
-    return 128 + subject_of(event.body).name.size() +
+    return 128 + core::subject_of(event.body).name.size() +
            (put != nullptr ? put->value->value.size() : 0);
 }
 
@@ -38,7 +38,7 @@ std::string Matched::text() const {
 }
 
 std::vector<const Event*> select(
-    const WatchFilter& filter,
+    const core::WatchFilter& filter,
     const std::vector<statemachine::Ptr<statemachine::Change>>& changes) {
     std::vector<const Event*> events;
     for (const auto& change : changes) {

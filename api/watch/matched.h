@@ -8,8 +8,8 @@
 
 #include "api/budget.h"
 #include "api/http.h"
-#include "api/watch/watch_filter.h"
 #include "core/gateway.h"
+#include "core/watch/watch_filter.h"
 #include "statemachine/state.h"
 
 namespace gavel::api {
@@ -42,7 +42,8 @@ private:
 
 // Those events of `changes`, oldest first, that `filter` wants.
 std::vector<const statemachine::Event*> select(
-    const WatchFilter& filter, const std::vector<statemachine::Ptr<statemachine::Change>>& changes);
+    const core::WatchFilter& filter,
+    const std::vector<statemachine::Ptr<statemachine::Change>>& changes);
 
 // What their text takes, about.
 std::size_t bytes_of(const statemachine::Event& event);

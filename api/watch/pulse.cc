@@ -1,5 +1,5 @@
-// GET /v1/pulse: a stream for those who show the state to people. It says that something has
-// changed and not what, so it costs the same few bytes however much is written.
+// This file implements GET /v1/pulse, a stream for user interfaces. It reports that something
+// changed, but not what, so its size does not depend on the write rate.
 
 #include <algorithm>
 #include <chrono>
@@ -8,12 +8,13 @@
 #include <optional>
 #include <utility>
 
+#include "api/access/authorisation.h"
 #include "api/durations.h"
 #include "api/numbers.h"
 #include "api/resources/health.h"
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
-#include "api/watch/filter_asked_for.h"
+#include "api/watch/filter_parameters.h"
 #include "api/watch/watch_rights.h"
 #include "api/watch/watch_stream.h"
 #include "statemachine/locks/touches.h"
@@ -26,31 +27,32 @@ using statemachine::Machine;
 using statemachine::Revision;
 using statemachine::SessionId;
 
-constexpr int looks_per_beat = 5;
-constexpr std::size_t leases_of_a_pulse_max = 16;
-// A look runs on the core thread, and goes through the past of each.
-constexpr std::size_t singled_keys_max = 16;
+constexpr int samples_per_beat = 5;
+constexpr std::size_t pulse_leases_max = 16;
+// A sample runs on the core thread and reads the history of each named key.
+constexpr std::size_t named_keys_max = 16;
 
-// What was named one by one, and may be read.
-struct Singled {
+// The keys, lock and session that the request names individually and that the caller may read.
+struct NamedTargets {
     std::vector<std::string> keys{};
-    std::string lock{};   // Empty: none.
-    SessionId session{};  // 0: none. Each look judges the right to it.
+    std::string lock{};  // This is empty if no lock is named.
+    // This is 0 if no session is named. Each sample checks the caller's right to it.
+    SessionId session{};
 };
 
-// What a look finds, of which no event tells.
-// The stream does not report a schema or a session key that appears and disappears within one
-// interval, a new leader_start, or that a free lock was forgotten. It closes when the member
-// installs a snapshot.
-struct Sighting {
-    bool is_touched{};  // A lock, since the last look.
+// A sample of the state that watch events do not cover. The stream does not report a schema or a
+// session key that appears and disappears within one interval, a new leader_start, or that a free
+// lock was forgotten. It closes when the member installs a snapshot.
+struct PulseSample {
+    bool is_touched{};  // A lock has changed since the previous sample.
     std::uint64_t digest{};
-    std::map<SessionId, statemachine::DurationMs> ttls{};  // Of those whose leases are told.
+    // The stream reports the leases of these sessions.
+    std::map<SessionId, statemachine::DurationMs> ttls{};
 };
 
-// What governs the keys, and how much of their past is kept.
-void add_surroundings(const Machine& state, const std::vector<std::string>& keys,
-                      statemachine::Digest& digest) {
+// Hashes the schemas that govern the keys, and the length of their retained history.
+void hash_key_metadata(const Machine& state, const std::vector<std::string>& keys,
+                       statemachine::Digest& digest) {
     if (keys.empty()) return;
     const auto schemas = state.schemas();
     for (const std::string& key : keys) {
@@ -61,102 +63,105 @@ void add_surroundings(const Machine& state, const std::vector<std::string>& keys
     }
 }
 
-// As much as GET /v1/sessions/{id} would tell.
-void add_session(const Machine& state, const Pass& pass, SessionId id, Revision since,
-                 Sighting& sighting) {
+// This reveals no more than GET /v1/sessions/{id} would.
+void add_session(const Machine& state, const AuthContext& auth, SessionId id, Revision since,
+                 PulseSample& sample) {
     using statemachine::Realm;
     namespace verb = statemachine::verb;
-    const Identified who = identify(*state.access(), pass.shown);
-    const bool sees_all = who.rights->allows_all(Realm::locks, verb::read, {});
+    const Principal principal = identify(*state.access(), auth.credentials);
+    const bool sees_all = principal.rights->allows_all(Realm::locks, verb::read, {});
     const auto session = state.session(id);
-    if (session == nullptr || (!sees_all && state.denial_of_keep_alive(who.caller, id))) return;
-    sighting.ttls[id] = session->ttl;
-    // Others may use a session of anonymous, for names that this caller may not know.
-    const bool is_whole = sees_all || session->owner != statemachine::anonymous_id;
-    sighting.digest += 1 + (is_whole ? state.key_count_of(id) : 0);
-    sighting.is_touched =
-        sighting.is_touched ||
+    if (session == nullptr || (!sees_all && state.denial_of_keep_alive(principal.caller, id)))
+        return;
+    sample.ttls[id] = session->ttl;
+    // Other callers may use an anonymous session for names that this caller may not see.
+    const bool is_fully_visible = sees_all || session->owner != statemachine::anonymous_id;
+    sample.digest += 1 + (is_fully_visible ? state.key_count_of(id) : 0);
+    sample.is_touched =
+        sample.is_touched ||
         state.touches().any_since(since, [&](std::string_view lock, SessionId by) {
             return by == id &&
-                   (is_whole || who.rights->allows(Realm::locks, verb::read | verb::acquire, lock));
+                   (is_fully_visible ||
+                    principal.rights->allows(Realm::locks, verb::read | verb::acquire, lock));
         });
 }
 
-void add_holders(const Machine& state, const std::string& name, Sighting& sighting) {
-    const auto lock = state.lock(name, {.holders = leases_of_a_pulse_max, .waiters = 0});
+void add_holders(const Machine& state, const std::string& name, PulseSample& sample) {
+    const auto lock = state.lock(name, {.holders = pulse_leases_max, .waiters = 0});
     if (!lock) return;
     for (const auto& holder : lock->holders) {
         if (const auto session = state.session(holder->session))
-            sighting.ttls[session->id] = session->ttl;
+            sample.ttls[session->id] = session->ttl;
     }
 }
 
-// On the core thread.
-Sighting sight(const Machine& state, const Pass& pass, const WatchFilter& filter,
-               const Singled& singled, Revision since) {
+// This runs on the core thread.
+PulseSample take_pulse_sample(const Machine& state, const AuthContext& auth,
+                              const core::WatchFilter& filter, const NamedTargets& targets,
+                              Revision since) {
     statemachine::Digest digest;
-    add_surroundings(state, singled.keys, digest);
-    const auto is_meant = [&](std::string_view lock, SessionId) {
+    hash_key_metadata(state, targets.keys, digest);
+    const auto is_watched = [&](std::string_view lock, SessionId) {
         return filter.matches_lock(lock);
     };
     const bool has_locks = !filter.locks.empty() || !filter.lock_names.empty();
-    Sighting sighting{.is_touched = has_locks && state.touches().any_since(since, is_meant),
-                      .digest = digest.value()};
-    if (singled.session != 0) add_session(state, pass, singled.session, since, sighting);
-    add_holders(state, singled.lock, sighting);
-    return sighting;
+    PulseSample sample{.is_touched = has_locks && state.touches().any_since(since, is_watched),
+                       .digest = digest.value()};
+    if (targets.session != 0) add_session(state, auth, targets.session, since, sample);
+    add_holders(state, targets.lock, sample);
+    return sample;
 }
 
 class Pulse final : public Stream {
 public:
-    Pulse(NewStream& given, Singled singled) : Stream(given), singled_(std::move(singled)) {}
+    Pulse(NewStream& stream, NamedTargets targets) : Stream(stream), targets_(std::move(targets)) {}
 
-    void on_passed_over() override { has_news_ = true; }
+    void on_passed_over() override { has_changes_ = true; }
     void on_access_changed() override {
         Stream::on_access_changed();
-        has_news_ = true;
+        has_changes_ = true;
     }
 
 private:
-    // It has no position, so it never is sent events or bookmarks.
+    // A pulse has no position, so it never receives events or bookmarks.
     bool has_caught_up() const override { return false; }
-    void meanwhile(const Matched&) override { has_news_ = true; }
+    void meanwhile(const Matched&) override { has_changes_ = true; }
     void on_drained() override {}
-    void begin() override { go_on(); }
+    void begin() override { tick(); }
 
     std::shared_ptr<Pulse> self() { return std::static_pointer_cast<Pulse>(shared_from_this()); }
-    void tell(std::string_view name, std::string_view data) {
+    void send_event(std::string_view name, std::string_view data) {
         if (!gone()) send(stream_event(name, data, std::nullopt));
     }
 
-    void go_on() {
+    void tick() {
         if (gone()) return;
-        if (turns_++ % looks_per_beat == 0) {
-            beat();
-            ask_for_leases();
+        if (ticks_++ % samples_per_beat == 0) {
+            request_status();
+            request_leases();
         }
-        look();
-        timer_ =
-            call()->services.mailbox.after(call()->services.options.beat_interval / looks_per_beat,
-                                           [weak = std::weak_ptr(self())] {
-                                               if (const auto pulse = weak.lock()) pulse->go_on();
-                                           });
+        request_sample();
+        timer_ = call()->services.mailbox.after(
+            call()->services.options.beat_interval / samples_per_beat,
+            [weak = std::weak_ptr(self())] {
+                if (const auto pulse = weak.lock()) pulse->tick();
+            });
     }
 
-    // It goes through the core thread, so a member whose core hangs falls silent.
-    void beat() {
+    // The beat passes through the core thread, so it stops if that thread hangs.
+    void request_status() {
         if (std::exchange(awaits_status_, true)) return;
         look_at_status(call(), [pulse = self()](const CallPtr&, const core::Status& status) {
             pulse->awaits_status_ = false;
-            pulse->tell_status(status);
+            pulse->send_status(status);
         });
     }
 
-    void tell_status(const core::Status& status) {
+    void send_status(const core::Status& status) {
         if (gone()) return;
         if (filter().members && !status.lacks_state) {
             std::string health = health_json(*call(), status);
-            if (health != health_) tell("health", health_ = std::move(health));
+            if (health != health_) send_event("health", health_ = std::move(health));
         }
         const Services& services = call()->services;
         JsonWriter json;
@@ -165,33 +170,35 @@ private:
         if (const auto& name = services.options.cluster_name; !name.empty())
             json.text("cluster_name", name);
         json.number("leader_id", status.leader_id).flag("ready", status.ready);
-        tell("beat", json.close('}').take());
+        send_event("beat", json.close('}').take());
     }
 
-    void look() {
-        const bool has_moved = call()->services.gateway.applied() != looked_at_;
-        if ((!has_news_ && !has_moved) || std::exchange(awaits_look_, true)) return;
+    void request_sample() {
+        const bool has_advanced = call()->services.gateway.applied() != sampled_at_;
+        if ((!has_changes_ && !has_advanced) || std::exchange(awaits_sample_, true)) return;
         query(
             call(), {.stale = true, .timeout = call()->services.options.request_timeout},
-            [pulse = self(), since = looked_at_](const Machine& state) {
-                return sight(state, pulse->call()->pass, pulse->filter(), pulse->singled_, since);
+            [pulse = self(), since = sampled_at_](const Machine& state) {
+                return take_pulse_sample(state, pulse->call()->auth, pulse->filter(),
+                                         pulse->targets_, since);
             },
-            [pulse = self()](const CallPtr&, const Sighting& found, Revision applied) {
-                pulse->on_sighting(found, applied);
+            [pulse = self()](const CallPtr&, const PulseSample& sample, Revision applied) {
+                pulse->on_sample(sample, applied);
             },
-            [pulse = self()](const CallPtr&, core::Failure) { pulse->awaits_look_ = false; });
+            [pulse = self()](const CallPtr&, core::Failure) { pulse->awaits_sample_ = false; });
     }
 
-    void on_sighting(const Sighting& found, Revision applied) {
-        awaits_look_ = false;
-        looked_at_ = applied;
-        const Sighting before = std::exchange(last_, found);
-        if (std::exchange(has_news_, false) || found.is_touched || before.digest != found.digest)
-            tell("changed", position_data(applied));
-        if (before.ttls != found.ttls) ask_for_leases();
+    void on_sample(const PulseSample& sample, Revision applied) {
+        awaits_sample_ = false;
+        sampled_at_ = applied;
+        const PulseSample before = std::exchange(last_, sample);
+        if (std::exchange(has_changes_, false) || sample.is_touched ||
+            before.digest != sample.digest)
+            send_event("changed", position_data(applied));
+        if (before.ttls != sample.ttls) request_leases();
     }
 
-    void ask_for_leases() {
+    void request_leases() {
         if (gone() || last_.ttls.empty() || std::exchange(awaits_leases_, true)) return;
         std::vector<SessionId> sessions;
         sessions.reserve(last_.ttls.size());
@@ -207,60 +214,63 @@ private:
                             write_expires_in(json, leases, session);
                             json.close('}');
                         }
-                        pulse->tell("leases", json.close(']').close('}').take());
+                        pulse->send_event("leases", json.close(']').close('}').take());
                     });
     }
 
-    const Singled singled_;
+    const NamedTargets targets_;
     Timer timer_{};
-    std::uint64_t turns_{};
-    Revision looked_at_{};
-    Sighting last_{};
+    std::uint64_t ticks_{};
+    Revision sampled_at_{};
+    PulseSample last_{};
     std::string health_{};
-    bool has_news_ = true;  // Whoever reads after the first `changed` misses nothing.
+    // This starts as true, so a client that reads after the first `changed` event misses nothing.
+    bool has_changes_ = true;
     bool awaits_status_{};
-    bool awaits_look_{};
+    bool awaits_sample_{};
     bool awaits_leases_{};
 };
 
-// A tidy filter has lost the names that a prefix covers.
-Singled singled_out(const Call& call, const WatchFilter& readable, SessionId session) {
-    Singled singled{.session = session};
+// This reads the parameters again, because a tidy filter omits the names that a prefix covers.
+NamedTargets named_targets_of(const Call& call, const core::WatchFilter& readable,
+                              SessionId session) {
+    NamedTargets targets{.session = session};
     for (const std::string& key : call.parameters.all("key")) {
-        const bool is_new = std::ranges::find(singled.keys, key) == singled.keys.end();
-        if (is_new && singled.keys.size() < singled_keys_max &&
+        const bool is_new = std::ranges::find(targets.keys, key) == targets.keys.end();
+        if (is_new && targets.keys.size() < named_keys_max &&
             readable.matches(statemachine::KeyDeletedEvent{.key = key}))
-            singled.keys.push_back(key);
+            targets.keys.push_back(key);
     }
     const auto* lock = call.parameters.find("lock");
-    if (lock != nullptr && readable.matches_lock(*lock)) singled.lock = *lock;
-    return singled;
+    if (lock != nullptr && readable.matches_lock(*lock)) targets.lock = *lock;
+    return targets;
 }
 
-// Its filter may be empty, and a beat is still not for everybody.
-void bind_pulse_to_rights(Call& call, const WatchFilter& asked, const WatchFilter& part) {
-    bind_to_rights(call, asked, part);
-    call.pass.still_fits =
-        [fits = std::move(call.pass.still_fits)](const statemachine::Rights& rights) {
-            return fits(rights) && may_read_something(rights);
+// The filter may be empty, but even beats require the right to read something.
+void bind_pulse_to_rights(Call& call, const core::WatchFilter& requested,
+                          const core::WatchFilter& part) {
+    bind_to_rights(call, requested, part);
+    call.auth.keeps_filter =
+        [inner = std::move(call.auth.keeps_filter)](const statemachine::Rights& rights) {
+            return inner(rights) && may_read_something(rights);
         };
 }
 
 }  // namespace
 
 void get_pulse(const CallPtr& call) {
-    const auto asked = filter_asked_for(*call);
-    if (!asked) return respond(call, asked.error());
+    const auto requested = parse_watch_filter(*call);
+    if (!requested) return respond(call, requested.error());
     const auto* named = call->parameters.find("session");
     const auto session = named != nullptr ? parse_session_id(*named) : std::optional<SessionId>(0);
     if (!session)
         return respond(call, bad_parameter("session", "must be a session ID such as s123"));
-    // A second look may find a right, and then it begins again.
-    if (!may_read_something(*call->pass.who.rights))
-        return require(call, {first_need_of(all_there_is())}, get_pulse);
+    // The refresh may find a new right, and the handler then starts again.
+    if (!may_read_something(*call->auth.principal.rights))
+        return require_rights(call, {first_need_of(match_all_filter())}, get_pulse);
 
-    const WatchFilter part = readable_part(*asked, *call->pass.who.rights);
-    bind_pulse_to_rights(*call, *asked, part);
+    const core::WatchFilter part = readable_part(*requested, *call->auth.principal.rights);
+    bind_pulse_to_rights(*call, *requested, part);
     if (call->request.method == Method::head) return call->respond(stream_head());
     WatchHub& hub = call->services.hub;
     if (hub.stopped())
@@ -276,7 +286,7 @@ void get_pulse(const CallPtr& call) {
             call,
             {ProblemCode::overloaded,
              "too many event streams are open on this member; retry later or use another member"});
-    const auto pulse = std::make_shared<Pulse>(stream, singled_out(*call, part, *session));
+    const auto pulse = std::make_shared<Pulse>(stream, named_targets_of(*call, part, *session));
     pulse->start(std::move(stream));
 }
 

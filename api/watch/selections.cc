@@ -6,9 +6,10 @@
 namespace gavel::api {
 namespace {
 
-constexpr std::size_t bytes_beyond_twice_the_batch = 4U << 20U;
-constexpr std::size_t little_bytes = 1'024;  // Cost no more than their system call.
-constexpr std::size_t bytes_to_unite_an_event = 8;
+constexpr std::size_t selection_slack_bytes = 4U << 20U;
+// A selection of this size costs no more than the system call that sends it.
+constexpr std::size_t small_selection_bytes = 1'024;
+constexpr std::size_t union_bytes_per_event = 8;
 
 }  // namespace
 
@@ -18,12 +19,12 @@ void Selections::add(const statemachine::Event& event) {
     batch_bytes_ += last_bytes_;
 }
 
-Selections::List Selections::open_list() {
+Selections::List Selections::new_list() {
     lists_.emplace_back();
     return lists_.size() - 1;
 }
 
-void Selections::note_last(List list) {
+void Selections::append_last_event(List list) {
     lists_[list].events.push_back(events_.size() - 1);
     lists_[list].bytes += last_bytes_;
 }
@@ -32,22 +33,22 @@ const Matched* Selections::unite(const std::vector<List>& lists, core::HistoryId
     if (const auto known = by_lists_.find(lists); known != by_lists_.end()) return known->second;
     std::size_t bytes = 0;
     for (const List list : lists) bytes += lists_[list].bytes;
-    const bool is_spent = spent_bytes_ > 2 * batch_bytes_ + bytes_beyond_twice_the_batch;
-    if (is_spent && bytes > little_bytes) return nullptr;
+    const bool is_spent = spent_bytes_ > 2 * batch_bytes_ + selection_slack_bytes;
+    if (is_spent && bytes > small_selection_bytes) return nullptr;
 
-    std::vector<std::size_t> places;
+    std::vector<std::size_t> positions;
     for (const List list : lists)
-        places.insert(places.end(), lists_[list].events.begin(), lists_[list].events.end());
-    spent_bytes_ += places.size() * bytes_to_unite_an_event;
-    if (lists.size() > 1) std::stable_sort(places.begin(), places.end());
-    places.erase(std::unique(places.begin(), places.end()), places.end());
-    auto same = by_events_.find(places);
+        positions.insert(positions.end(), lists_[list].events.begin(), lists_[list].events.end());
+    spent_bytes_ += positions.size() * union_bytes_per_event;
+    if (lists.size() > 1) std::stable_sort(positions.begin(), positions.end());
+    positions.erase(std::unique(positions.begin(), positions.end()), positions.end());
+    auto same = by_events_.find(positions);
     if (same == by_events_.end()) {
         std::vector<const statemachine::Event*> events;
-        events.reserve(places.size());
-        for (const std::size_t place : places) events.push_back(events_[place]);
+        events.reserve(positions.size());
+        for (const std::size_t position : positions) events.push_back(events_[position]);
         spent_bytes_ += bytes_of(events);
-        same = by_events_.try_emplace(std::move(places), std::move(events), history).first;
+        same = by_events_.try_emplace(std::move(positions), std::move(events), history).first;
     }
     return by_lists_[lists] = &same->second;
 }

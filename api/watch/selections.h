@@ -8,24 +8,26 @@
 
 namespace gavel::api {
 
-// What filters want of one batch of changes. Each name or prefix has a list of its events, and a
-// filter gets the union of its lists. Filters that get the same events share them and their text.
+// Selects the events of one batch for each filter. Each name or prefix has a list of its events,
+// and a filter gets the union of its lists. Filters with the same result share the events and their
+// text. The WatchHub owns it and uses it only on its HTTP thread.
 class Selections {
 public:
     using List = std::size_t;
 
-    // The next event of the batch. It has to outlive this object.
+    // Adds the next event of the batch. The event must outlive this object.
     void add(const statemachine::Event& event);
-    List open_list();
-    // The event that was added last belongs on that list.
-    void note_last(List list);
+    List new_list();
+    // Appends the most recently added event to the list.
+    void append_last_event(List list);
 
-    // Null: it is another large selection, and those before it have used up what a batch may cost.
+    // Returns null if the selection is new and large, and earlier ones have used up the batch's
+    // budget.
     const Matched* unite(const std::vector<List>& lists, core::HistoryId history);
 
 private:
-    struct Noted {
-        std::vector<std::size_t> events{};  // Places in the batch, ascending.
+    struct EventList {
+        std::vector<std::size_t> events{};  // These are ascending positions in the batch.
         std::size_t bytes{};
     };
 
@@ -33,7 +35,7 @@ private:
     std::size_t last_bytes_ = 0;
     std::size_t batch_bytes_ = 0;
     std::size_t spent_bytes_ = 0;
-    std::vector<Noted> lists_{};
+    std::vector<EventList> lists_{};
     std::map<std::vector<List>, const Matched*> by_lists_{};
     std::map<std::vector<std::size_t>, Matched> by_events_{};
 };

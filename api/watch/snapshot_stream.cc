@@ -7,7 +7,7 @@
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
 #include "api/watch/history_stream.h"
-#include "api/watch/watch_latest.h"
+#include "api/watch/latest_changes.h"
 
 namespace gavel::api {
 
@@ -19,8 +19,8 @@ namespace {
 // from there.
 class SnapshotStream final : public HistoryStream {
 public:
-    SnapshotStream(NewStream& given, std::shared_ptr<const Snapshot> snapshot,
-                   const Snapshot::Piece& piece)
+    SnapshotStream(NewStream& given, std::shared_ptr<const core::WatchSnapshot> snapshot,
+                   const core::WatchSnapshot::Piece& piece)
         : HistoryStream(given, {}), snapshot_(std::move(snapshot)), first_(piece) {}
 
 private:
@@ -34,7 +34,7 @@ private:
     void meanwhile(const Matched& matched) override {
         if (closes_at_) return HistoryStream::meanwhile(matched);
         for (const auto* event : matched.events()) {
-            if (snapshot_->has_passed(at_, event->body)) changed_.note(*event);
+            if (snapshot_->has_passed(at_, event->body)) changed_.record(*event);
         }
         if (changed_.bytes() > changes_max()) cut();
     }
@@ -56,7 +56,7 @@ private:
             [snapshot = snapshot_, from = at_](const statemachine::Machine& state) {
                 return snapshot->read(state, from);
             },
-            [self](const CallPtr& back, const Snapshot::Piece& piece,
+            [self](const CallPtr& back, const core::WatchSnapshot::Piece& piece,
                    statemachine::Revision applied) {
                 self->reading_ = false;
                 // Positions that come next are not before the one that closes it.
@@ -69,7 +69,7 @@ private:
             });
     }
 
-    void take(const Snapshot::Piece& piece) {
+    void take(const core::WatchSnapshot::Piece& piece) {
         if (gone()) return;
         at_ = piece.next;
         if (is_read() && !closes_at_) try_to_close();
@@ -108,12 +108,12 @@ private:
         return stream_event("bookmark", json.take(), Position{*closes_at_, history_id()});
     }
 
-    bool is_read() const { return at_.part == Snapshot::Place::Part::end; }
+    bool is_read() const { return at_.part == core::WatchSnapshot::Place::Part::end; }
     std::size_t changes_max() const { return call()->services.options.snapshot_changes_max; }
 
-    std::shared_ptr<const Snapshot> snapshot_;
-    Snapshot::Piece first_;
-    Snapshot::Place at_{};
+    std::shared_ptr<const core::WatchSnapshot> snapshot_;
+    core::WatchSnapshot::Piece first_;
+    core::WatchSnapshot::Place at_{};
     bool reading_{};
     LatestChanges changed_{};  // Of what has been read.
     std::size_t retold_{};     // How many of these have been sent.
@@ -126,8 +126,8 @@ private:
 
 }  // namespace
 
-void begin_stream(NewStream stream, std::shared_ptr<const Snapshot> snapshot,
-                  const Snapshot::Piece& piece) {
+void begin_stream(NewStream stream, std::shared_ptr<const core::WatchSnapshot> snapshot,
+                  const core::WatchSnapshot::Piece& piece) {
     auto made = std::make_shared<SnapshotStream>(stream, std::move(snapshot), piece);
     made->start(std::move(stream));
 }

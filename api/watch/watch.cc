@@ -3,12 +3,13 @@
 #include <numeric>
 #include <utility>
 
+#include "api/access/authorisation.h"
 #include "api/durations.h"
 #include "api/names.h"
 #include "api/resources/key_response.h"
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
-#include "api/watch/filter_asked_for.h"
+#include "api/watch/filter_parameters.h"
 #include "api/watch/history_stream.h"
 #include "api/watch/snapshot_stream.h"
 #include "api/watch/watch_rights.h"
@@ -34,12 +35,12 @@ milliseconds left_until(steady_clock::time_point end) {
 }
 
 struct WatchRequest {
-    WatchFilter filter{};
+    core::WatchFilter filter{};
     std::optional<Position> since{};  // None: from now on.
     bool resumed{};                   // By Last-Event-ID: an EventSource that lost its connection.
-    std::optional<milliseconds> wait{};          // A long poll instead of a stream.
-    steady_clock::time_point wait_end{};         // When that is over.
-    std::shared_ptr<const Snapshot> snapshot{};  // What is there is to come first.
+    std::optional<milliseconds> wait{};                     // A long poll instead of a stream.
+    steady_clock::time_point wait_end{};                    // When that is over.
+    std::shared_ptr<const core::WatchSnapshot> snapshot{};  // What is there is to come first.
     bool wants_snapshot{};
     WatchHub::Attention attention{};
     std::shared_ptr<void> place{};  // Of a stream, among the bounded number of them.
@@ -54,7 +55,7 @@ struct Start {
     Revision floor{};
     bool foreign{};        // `since` counts in another history.
     HistoryPiece piece{};  // What came above `since`.
-    std::optional<Snapshot::Piece> there{};
+    std::optional<core::WatchSnapshot::Piece> there{};
 
     bool is_broken() const { return piece.compacted || foreign; }
 };
@@ -77,10 +78,10 @@ Start start_at(const Machine& state, const WatchRequest& asked, core::HistoryId 
 
 Result<WatchRequest, Problem> parse_watch(const Call& call) {
     WatchRequest asked;
-    auto filter = filter_asked_for(call);
+    auto filter = parse_watch_filter(call);
     if (!filter) return filter.error();
     asked.filter = *std::move(filter);
-    if (asked.filter == WatchFilter{}) {
+    if (asked.filter == core::WatchFilter{}) {
         return bad_parameter("prefix",
                              "one of prefix, key, locks or members is required; use an empty "
                              "prefix= to watch all keys");
@@ -150,7 +151,7 @@ public:
         call.watching = std::make_shared<bool>();
     }
 
-    void start(const WatchFilter& filter, milliseconds wait, WatchHub::Attention attention) {
+    void start(const core::WatchFilter& filter, milliseconds wait, WatchHub::Attention attention) {
         if (call_->watching == nullptr) return;  // The client has gone meanwhile.
         call_->services.hub.add(filter, shared_from_this(), std::move(attention));
         call_->watching = {this, [weak = weak_from_this()](void*) {
@@ -163,7 +164,7 @@ public:
     }
 
     void on_access_changed() override {
-        if (objection_now(*call_)) finish(nullptr);
+        if (recheck_access(*call_)) finish(nullptr);
     }
     void on_changes(const Matched& matched) override { finish(&matched); }
     void on_tick(steady_clock::time_point) override {}
@@ -174,8 +175,8 @@ private:
     void finish(const Matched* matched) {
         const auto self = shared_from_this();  // The hub's may be the last one.
         if (done_) return;
-        const auto problem = objection_now(*call_);
-        if (problem) refuse_caller(call_, *problem);
+        const auto problem = recheck_access(*call_);
+        if (problem) deny_request(call_, *problem);
         if (problem || answer_(call_, matched)) leave();
     }
 
@@ -419,7 +420,7 @@ void ask_now(const CallPtr& call, const WatchRequest& asked) {
 void ask(const CallPtr& call, WatchRequest asked) {
     // "From now on" must not be overtaken by a write, and reads no history.
     if (!asked.since && asked.snapshot == nullptr) return ask_now(call, asked);
-    call->services.hub.start_line().enter(
+    call->services.hub.start_limiter().schedule(
         call, [call, asked = std::move(asked)] { ask_now(call, asked); });
 }
 
@@ -429,11 +430,13 @@ void watch(const CallPtr& call) {
     auto parsed = parse_watch(*call);
     if (!parsed) return respond(call, parsed.error());
     WatchRequest& asked = *parsed;
-    WatchFilter part = readable_part(asked.filter, *call->pass.who.rights);
+    core::WatchFilter part = readable_part(asked.filter, *call->auth.principal.rights);
     // A second look may find the right, and then it begins again.
-    if (part == WatchFilter{}) return require(call, {first_need_of(asked.filter)}, watch);
+    if (part == core::WatchFilter{})
+        return require_rights(call, {first_need_of(asked.filter)}, watch);
     bind_to_rights(*call, std::exchange(asked.filter, part), part);
-    if (asked.wants_snapshot) asked.snapshot = std::make_shared<const Snapshot>(asked.filter);
+    if (asked.wants_snapshot)
+        asked.snapshot = std::make_shared<const core::WatchSnapshot>(asked.filter);
     // Before it costs the core anything. A poll that finds something does not wait.
     if (!asked.wait && call->request.method != Method::head) {
         if (call->services.hub.stopped()) return stopping(call, asked);
@@ -507,7 +510,7 @@ void wait_for_key(const CallPtr& call, core::ReadOptions options, milliseconds w
                 return true;
             };
             std::make_shared<OnceWatcher>(back, answer, std::move(place))
-                ->start(WatchFilter{.keys = {back->name}}, left, attention);
+                ->start(core::WatchFilter{.keys = {back->name}}, left, attention);
         },
         [](const CallPtr& back, core::Failure failure) {
             respond(back, to_problem(failure, false));

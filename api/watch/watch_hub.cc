@@ -11,7 +11,7 @@ using statemachine::Event;
 using statemachine::Revision;
 
 struct WatchHub::Group {
-    WatchFilter filter{};
+    core::WatchFilter filter{};
     std::vector<std::shared_ptr<Watcher>> watchers{};
     // The seats are those of its keys, lock names, prefixes, locks and members, in that order.
     std::vector<Entry::iterator> seats{};
@@ -21,7 +21,7 @@ struct WatchHub::Group {
 WatchHub::WatchHub() = default;
 WatchHub::~WatchHub() = default;
 
-WatchHub::Group& WatchHub::group_of(WatchFilter filter) {
+WatchHub::Group& WatchHub::group_of(core::WatchFilter filter) {
     // Equal wishes make one group, however they were written.
     filter.tidy();
     auto& group = groups_[filter];
@@ -43,7 +43,7 @@ WatchHub::Group& WatchHub::group_of(WatchFilter filter) {
 }
 
 void WatchHub::erase(Group& group) {
-    const WatchFilter filter = std::move(group.filter);
+    const core::WatchFilter filter = std::move(group.filter);
     names_ -= filter.names();
     auto seat = group.seats.begin();
     const auto leave_name = [&seat](Index& index, const std::string& name) {
@@ -64,12 +64,13 @@ void WatchHub::erase(Group& group) {
     groups_.erase(filter);
 }
 
-bool WatchHub::has_room_for(const WatchFilter& tidy) const {
+bool WatchHub::has_room_for(const core::WatchFilter& tidy) const {
     const std::size_t names = tidy.names();
     return names <= few_names || names_ + names <= names_max || groups_.contains(tidy);
 }
 
-void WatchHub::add(WatchFilter filter, std::shared_ptr<Watcher> watcher, Attention attention) {
+void WatchHub::add(core::WatchFilter filter, std::shared_ptr<Watcher> watcher,
+                   Attention attention) {
     Group& group = group_of(std::move(filter));
     where_[watcher.get()] = {&group, std::move(attention), group.watchers.size()};
     group.watchers.push_back(std::move(watcher));
@@ -95,21 +96,21 @@ void WatchHub::note(const Entry& groups) {
     if (groups.empty()) return;
     const auto [entry, is_new] = list_of_entry_.try_emplace(&groups);
     if (is_new) {
-        entry->second = selections_.open_list();
+        entry->second = selections_.new_list();
         for (Group* group : groups) {
             if (group->lists.empty()) touched_.push_back(group);
             group->lists.push_back(entry->second);
         }
     }
-    selections_.note_last(entry->second);
+    selections_.append_last_event(entry->second);
 }
 
 void WatchHub::match(const Event& event) {
     selections_.add(event);
-    const auto [kind, name] = subject_of(event.body);
-    if (kind == Subject::Kind::member) return note(of_members_);
+    const auto [kind, name] = core::subject_of(event.body);
+    if (kind == core::Subject::Kind::member) return note(of_members_);
     const auto note_it = [this](const Entry& groups) { note(groups); };
-    const bool is_lock = kind == Subject::Kind::lock;
+    const bool is_lock = kind == core::Subject::Kind::lock;
     const Index& by_name = is_lock ? by_lock_name_ : by_key_;
     const auto at = by_name.find(name);
     if (at != by_name.end()) note(at->second);

@@ -20,9 +20,9 @@
 #include "api/watch/history_index.h"
 #include "api/watch/prefix_tree.h"
 #include "api/watch/selections.h"
-#include "api/watch/start_line.h"
-#include "api/watch/watch_filter.h"
+#include "api/watch/watch_start_limiter.h"
 #include "core/gateway.h"
+#include "core/watch/watch_filter.h"
 #include "statemachine/state.h"
 
 namespace gavel::api {
@@ -72,8 +72,8 @@ public:
     // A batch may cost a step for each name of each different filter. A few names always fit.
     static constexpr std::size_t names_max = 512U << 10U;
     static constexpr std::size_t few_names = 8;
-    bool has_room_for(const WatchFilter& tidy) const;
-    void add(WatchFilter filter, std::shared_ptr<Watcher> watcher, Attention attention);
+    bool has_room_for(const core::WatchFilter& tidy) const;
+    void add(core::WatchFilter filter, std::shared_ptr<Watcher> watcher, Attention attention);
     // Does nothing when it is not there (any more).
     void remove(const Watcher* watcher);
 
@@ -94,7 +94,7 @@ public:
     void advance(statemachine::Revision applied);
     std::size_t size() const { return where_.size(); }
     HistoryIndex& index() { return index_; }
-    StartLine& start_line() { return start_line_; }
+    WatchStartLimiter& start_limiter() { return start_limiter_; }
 
 private:
     struct Group;
@@ -114,7 +114,7 @@ private:
     using Index = std::unordered_map<std::string, Entry, TextHash, std::equal_to<>>;
     using PrefixIndex = PrefixTree<Entry>;
 
-    Group& group_of(WatchFilter filter);
+    Group& group_of(core::WatchFilter filter);
     std::vector<std::shared_ptr<Watcher>> everyone() const;
     void erase(Group& group);
     void age_by(const std::vector<statemachine::Ptr<statemachine::Change>>& changes);
@@ -122,7 +122,7 @@ private:
     void note(const Entry& groups);
     void hand_out(core::HistoryId history, statemachine::Revision through);
 
-    std::map<WatchFilter, std::unique_ptr<Group>> groups_;
+    std::map<core::WatchFilter, std::unique_ptr<Group>> groups_;
     std::unordered_map<const Watcher*, Place> where_{};
     std::size_t names_ = 0;  // Of all groups.
     std::uint64_t aged_bytes_ = 0;
@@ -131,7 +131,7 @@ private:
     Index by_key_{};
     Index by_lock_name_{};
     HistoryIndex index_{};
-    StartLine start_line_{};
+    WatchStartLimiter start_limiter_{};
     PrefixIndex by_prefix_{};
     PrefixIndex by_lock_{};
     Entry of_members_{};

@@ -5,11 +5,12 @@
 
 namespace gavel::api {
 
-WatchFilter readable_part(const WatchFilter& filter, const statemachine::Rights& rights) {
+core::WatchFilter readable_part(const core::WatchFilter& filter,
+                                const statemachine::Rights& rights) {
     using statemachine::Realm;
     constexpr statemachine::Verbs read = statemachine::verb::read;
     if (rights.is_operator()) return filter;
-    WatchFilter part{.members = filter.members && rights.allows(Realm::members, read, {})};
+    core::WatchFilter part{.members = filter.members && rights.allows(Realm::members, read, {})};
     for (const auto& key : filter.keys) {
         if (rights.allows(Realm::config, read, key)) part.keys.push_back(key);
     }
@@ -30,13 +31,13 @@ WatchFilter readable_part(const WatchFilter& filter, const statemachine::Rights&
     return part;
 }
 
-WatchFilter all_there_is() { return {.prefixes = {""}, .locks = {""}, .members = true}; }
+core::WatchFilter match_all_filter() { return {.prefixes = {""}, .locks = {""}, .members = true}; }
 
 bool may_read_something(const statemachine::Rights& rights) {
-    return readable_part(all_there_is(), rights) != WatchFilter{};
+    return readable_part(match_all_filter(), rights) != core::WatchFilter{};
 }
 
-statemachine::Need first_need_of(const WatchFilter& filter) {
+statemachine::Need first_need_of(const core::WatchFilter& filter) {
     using statemachine::Realm;
     using Kind = statemachine::Need::Kind;
     constexpr statemachine::Verbs read = statemachine::verb::read;
@@ -46,15 +47,16 @@ statemachine::Need first_need_of(const WatchFilter& filter) {
     return {Kind::name, Realm::members, read};
 }
 
-void bind_to_rights(Call& call, WatchFilter asked, const WatchFilter& part) {
-    Pass& pass = call.pass;
-    pass.is_partial = part != asked;
-    pass.needs.clear();
-    pass.fitted = pass.who.rights;
-    // Streams are many, and most see all that they ask for.
-    auto other = pass.is_partial ? std::make_shared<const WatchFilter>(part) : nullptr;
-    pass.still_fits = [asked = std::move(asked), other](const statemachine::Rights& rights) {
-        return readable_part(asked, rights) == (other != nullptr ? *other : asked);
+void bind_to_rights(Call& call, core::WatchFilter requested, const core::WatchFilter& part) {
+    AuthContext& auth = call.auth;
+    auth.is_partial = part != requested;
+    auth.needs.clear();
+    auth.filter_rights = auth.principal.rights;
+    // There are many streams and most may read their whole filter, so only a partial one is copied.
+    auto partial = auth.is_partial ? std::make_shared<const core::WatchFilter>(part) : nullptr;
+    auth.keeps_filter = [requested = std::move(requested),
+                         partial](const statemachine::Rights& rights) {
+        return readable_part(requested, rights) == (partial != nullptr ? *partial : requested);
     };
 }
 

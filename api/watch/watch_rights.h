@@ -1,20 +1,21 @@
 #pragma once
 
 #include "api/call.h"
-#include "api/watch/watch_filter.h"
+#include "core/watch/watch_filter.h"
 
-// A watch sees the part of its filter that its caller may read, for as long as that stays the same.
+// A watch sees the part of its filter that the caller may read. It closes when that part changes.
 namespace gavel::api {
 
-// Of a tidy filter; the result is tidy, too.
-WatchFilter readable_part(const WatchFilter& filter, const statemachine::Rights& rights);
-WatchFilter all_there_is();
+// The filter must be tidy, and so is the result.
+core::WatchFilter readable_part(const core::WatchFilter& filter,
+                                const statemachine::Rights& rights);
+core::WatchFilter match_all_filter();
 bool may_read_something(const statemachine::Rights& rights);
 
-// What a caller lacks who may read nothing of the filter.
-statemachine::Need first_need_of(const WatchFilter& filter);
+// Returns the right to report as missing when the caller may read nothing of the filter.
+statemachine::Need first_need_of(const core::WatchFilter& filter);
 
-// From now on other rights end the call if they give another part of `asked` than `part`.
-void bind_to_rights(Call& call, WatchFilter asked, const WatchFilter& part);
+// Makes the call fail as soon as the readable part of `requested` differs from `part`.
+void bind_to_rights(Call& call, core::WatchFilter requested, const core::WatchFilter& part);
 
 }  // namespace gavel::api

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "api/access/gate.h"
+#include "api/access/authorisation.h"
 #include "api/metrics.h"
 #include "api/watch/event_text.h"
 
@@ -52,7 +52,7 @@ void Stream::start(NewStream given) {
                                           .on_stalled = [self] { self->cut(); },
                                           .idle_piece = ":\n"});
     last_bookmark_ = std::chrono::steady_clock::now();
-    call_->pass.on_refused = [weak = weak_from_this()](const Problem& problem) {
+    call_->auth.on_denied = [weak = weak_from_this()](const Problem& problem) {
         if (const auto stream = weak.lock()) stream->end_with(problem);
     };
     // The book may have changed since its query, and the hub has told only those who were there.
@@ -95,7 +95,7 @@ void Stream::send(std::shared_ptr<const std::string> text) {
 }
 
 bool Stream::is_still_allowed() {
-    const auto problem = objection_now(*call_);
+    const auto problem = recheck_access(*call_);
     if (problem) end_with(*problem);
     return !problem;
 }

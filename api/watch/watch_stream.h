@@ -14,7 +14,7 @@ namespace gavel::api {
 // An event stream in the making: what its call, its filter and its places are.
 struct NewStream {
     CallPtr call{};
-    WatchFilter filter{};
+    core::WatchFilter filter{};
     std::shared_ptr<void> place{};  // Among the bounded number of streams.
     WatchHub::Attention attention{};
     statemachine::Revision revision{};  // All that comes is above it, or is what is there.
@@ -52,7 +52,7 @@ protected:
     virtual void on_drained() = 0;
 
     const CallPtr& call() const { return call_; }
-    const WatchFilter& filter() const { return filter_; }
+    const core::WatchFilter& filter() const { return filter_; }
     bool gone() const { return gone_; }
     WatchHub& hub() const { return call_->services.hub; }
     Budget& budget() const { return call_->services.answers; }
@@ -74,7 +74,7 @@ private:
     void leave();
 
     CallPtr call_;
-    WatchFilter filter_;
+    core::WatchFilter filter_;
     std::shared_ptr<void> place_;
     std::chrono::steady_clock::time_point last_bookmark_{};
     bool is_quiet_ = true;  // No event came for it since the last on_aged().

@@ -31,7 +31,7 @@ std::uint64_t value_of(Role role) { return role == Role::voter ? 1 : 2; }
 
 }  // namespace
 
-Known Known::of(const statemachine::Machine& machine, const api::WatchFilter& filter) {
+Known Known::of(const statemachine::Machine& machine, const core::WatchFilter& filter) {
     Known known;
     for (const auto& value : machine.keys("", "", all)) {
         const KeyPutEvent put{value};
@@ -86,8 +86,8 @@ void Known::erase(const std::string& name) {
     things_.erase(known);
 }
 
-const std::vector<api::WatchFilter>& watch_filters() {
-    static const std::vector<api::WatchFilter> filters{
+const std::vector<core::WatchFilter>& watch_filters() {
+    static const std::vector<core::WatchFilter> filters{
         {.prefixes = {""}, .locks = {""}, .members = true},
         {.prefixes = {""}},
         {.prefixes = {"k1"}, .keys = {"k0"}},

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "api/watch/watch_filter.h"
+#include "core/watch/watch_filter.h"
 #include "statemachine/machine.h"
 
 namespace gavel::simulation {
@@ -14,7 +14,7 @@ namespace gavel::simulation {
 // once and in order knows what one does who looks at the state.
 class Known {
 public:
-    static Known of(const statemachine::Machine& machine, const api::WatchFilter& filter);
+    static Known of(const statemachine::Machine& machine, const core::WatchFilter& filter);
 
     void learn(const statemachine::EventBody& body);
     // Equal for equal knowledge only, as far as 64 bits can tell.
@@ -29,6 +29,6 @@ private:
 };
 
 // What watchers may want.
-const std::vector<api::WatchFilter>& watch_filters();
+const std::vector<core::WatchFilter>& watch_filters();
 
 }  // namespace gavel::simulation

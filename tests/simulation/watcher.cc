@@ -11,7 +11,7 @@ using statemachine::Machine;
 namespace {
 
 // Of a snapshot, at a time: few, for what is there is little, but for the locks of a crowd.
-api::Snapshot::PieceLimits piece_limits(const Settings& settings) {
+core::WatchSnapshot::PieceLimits piece_limits(const Settings& settings) {
     if (settings.crowd_every > Time{}) return {.names = 16, .bytes = 1'024};
     return {.names = 1, .bytes = 64};
 }

@@ -4,7 +4,7 @@
 #include <functional>
 #include <optional>
 
-#include "api/watch/watch_snapshot.h"
+#include "core/watch/watch_snapshot.h"
 #include "base/prng.h"
 #include "tests/simulation/known.h"
 #include "tests/simulation/member.h"
@@ -28,7 +28,7 @@ private:
     // Where it begins anew, until all that is there has come.
     struct Anew {
         Known known{};
-        api::Snapshot::Place at{};
+        core::WatchSnapshot::Place at{};
     };
     using Again = std::function<void()>;
 
@@ -44,8 +44,8 @@ private:
     World& world_;
     Prng prng_;
     std::size_t wish_;  // Of watch_filters().
-    api::WatchFilter filter_;
-    api::Snapshot snapshot_;
+    core::WatchFilter filter_;
+    core::WatchSnapshot snapshot_;
     Known known_;                       // As of since_.
     statemachine::Revision since_ = 0;  // Where it would resume.
     statemachine::Revision heard_ = 0;  // Through the present member, of anything.

@@ -103,20 +103,20 @@ TEST(LargeAnswers, AreNotMadeForAClientThatHasGone) {
     EXPECT_FALSE(call->answer);
 }
 
-TEST(SlicedTaskQueue, LetTheThreadServeOthersBetweenThem) {
+TEST(SlicedTaskQueue, LetsTheThreadServeOthersBetweenTasks) {
     boost::asio::io_context context;
-    SlicedTaskQueue chores(context);
+    SlicedTaskQueue tasks(context);
     std::string order;
-    const auto long_chore = [&] {
+    const auto long_task = [&] {
         boost::asio::post(context, [&] { order += 'r'; });
         const auto end = std::chrono::steady_clock::now() + SlicedTaskQueue::slice;
         while (std::chrono::steady_clock::now() < end) {
         }
         order += 'C';
     };
-    chores.add(mebibyte, long_chore);
-    chores.add(mebibyte, long_chore);
-    chores.add(1, [&] { order += 'c'; });
+    tasks.add(mebibyte, long_task);
+    tasks.add(mebibyte, long_task);
+    tasks.add(1, [&] { order += 'c'; });
 
     context.run();
 

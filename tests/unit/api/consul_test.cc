@@ -1,8 +1,8 @@
-// What needs no real member. tests/e2e/consul/ and tests/system/consul/ have the rest.
+// These tests need no real member. The others are in tests/e2e/consul/ and tests/system/consul/.
 #include <gmock/gmock.h>
 
 #include "api/consul/ids.h"
-#include "api/consul/wishes.h"
+#include "api/consul/request.h"
 #include "desk.h"
 
 namespace gavel::api::testing {
@@ -33,7 +33,7 @@ TEST(ConsulApiBelowItsLevel, SaysWhatIsMissing) {
     }
 }
 
-TEST_F(ConsulApi, WakesAQueryOnlyByWhatItAsksFor) {
+TEST_F(ConsulApi, WakesAQueryOnlyWhenItsResultChanges) {
     put("/v1/kv/a/present", "1");
     const auto present = wait_for("/v1/kv/a/present?"), absent = wait_for("/v1/kv/a/absent?"),
                tree = wait_for("/v1/kv/a/?keys&");
@@ -49,7 +49,7 @@ TEST_F(ConsulApi, WakesAQueryOnlyByWhatItAsksFor) {
     EXPECT_EQ(absent->status(), 200U);
 }
 
-TEST_F(ConsulApi, AnswersAtTheEndOfAWaitWithTheSameIndex) {
+TEST_F(ConsulApi, ReturnsTheSameIndexWhenAWaitTimesOut) {
     put("/v1/kv/a");
     for (const char* target : {"/v1/kv/a?", "/v1/session/list?"}) {
         const auto call = wait_for(target);
@@ -61,7 +61,7 @@ TEST_F(ConsulApi, AnswersAtTheEndOfAWaitWithTheSameIndex) {
     }
 }
 
-TEST_F(ConsulApi, HoldsAQueryWhoseIndexIsAhead) {
+TEST_F(ConsulApi, BlocksAQueryWhoseIndexIsAhead) {
     put("/v1/kv/a");
     const auto call = get("/v1/kv/a?wait=1s&index=18446744073709551615");
 
@@ -80,7 +80,7 @@ TEST_F(ConsulApi, WakesAQueryOfSessions) {
     EXPECT_EQ(call->json().size(), 1U);
 }
 
-// Anonymous has opened a session, and has then lost its policies.
+// The anonymous identity has opened a session and has then lost its policies.
 class ConsulApiAfterNarrowing : public ConsulApi {
 protected:
     ConsulApiAfterNarrowing() {
@@ -129,14 +129,14 @@ TEST_F(ConsulApiAfterNarrowing, HidesTheRevisionFromACallerWithoutAToken) {
     }
 }
 
-TEST_F(ConsulApi, CountsNamesAsTheyAreWritten) {
+TEST_F(ConsulApi, LimitsAKeyListByItsEscapedSize) {
     for (int i = 0; i < 15'000; ++i) gateway.put(std::string(390, '&') + std::to_string(i), "");
 
     EXPECT_EQ(get("/v1/kv/?keys")->status(), 400U);
     EXPECT_EQ(get("/v1/kv/?keys&seperator=%26")->json(), nlohmann::json{"&"});
 }
 
-TEST_F(ConsulApi, KeepsOfServicesWhatItCanTellAgain) {
+TEST_F(ConsulApi, StoresOnlyServicesThatItCanReturn) {
     const auto service = [this](const std::string& fields) {
         return put("/v1/agent/service/register?replace-existing-checks",
                    R"({"Name":"s",)" + fields + '}')
@@ -156,7 +156,7 @@ TEST_F(ConsulApi, KeepsOfServicesWhatItCanTellAgain) {
     EXPECT_EQ(get("/v1/agent/services?filter=Port==1")->status(), 400U);
 }
 
-TEST_F(ConsulApi, ReplacesACheckWhereThereIsNoRoomForAnother) {
+TEST_F(ConsulApi, ReplacesACheckAtTheLimitOfChecks) {
     const auto with_check = [](int id) {
         return R"({"Name":"s","Check":{"TTL":"1m","CheckID":")" + std::to_string(id) + R"("}})";
     };
@@ -189,17 +189,17 @@ TEST_F(ConsulApi, LeavesTheLongestFolderListable) {
               "f/z");
 }
 
-TEST(ConsulIds, NameOnlyWhatThisClusterGaveOut) {
+TEST(ConsulIds, MatchOnlyUuidsThatGavelIssued) {
     std::string uuid = consul::uuid_of(7);
-    EXPECT_EQ(*consul::session_in(uuid), 7U);
+    EXPECT_EQ(*consul::parse_session_uuid(uuid), 7U);
 
-    uuid.back() = '8';
-    EXPECT_EQ(*consul::session_in(uuid), statemachine::unknown_session);
-    EXPECT_FALSE(consul::session_in("7"));
+    uuid.current() = '8';
+    EXPECT_EQ(*consul::parse_session_uuid(uuid), statemachine::unknown_session);
+    EXPECT_FALSE(consul::parse_session_uuid("7"));
 }
 
 TEST(ConsulTokens, StayOutOfLogs) {
-    EXPECT_EQ(consul::without_token("/v1/kv/token?a&%74oken=secret&b=c"),
+    EXPECT_EQ(consul::redact_token("/v1/kv/token?a&%74oken=secret&b=c"),
               "/v1/kv/token?a&token=hidden&b=c");
 }
 

@@ -5,8 +5,8 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "api/access/gate.h"
-#include "api/consul/wishes.h"
+#include "api/access/authorisation.h"
+#include "api/consul/request.h"
 #include "tests/unit/api/contract.h"
 
 namespace gavel::api::testing {
@@ -109,7 +109,7 @@ Header Desk::enrol(const std::string& name, statemachine::Policy policy,
     change_access(statemachine::SetPolicy{std::move(policy)});
     change_access(statemachine::SetIdentity{{name, {name}, {}, allowance}});
     const std::string token = tls::make_token();
-    const auto proof = tls::proof_of(token).value();
+    const auto proof = tls::digest_token(token).value();
     change_access(statemachine::AddToken{proof.id, std::string(proof.digest_text()), name});
     return {"authorization", "Bearer " + token};
 }
@@ -117,7 +117,7 @@ Header Desk::enrol(const std::string& name, statemachine::Policy policy,
 std::shared_ptr<FakeCall> Desk::send(Method method, const std::string& target,
                                      const std::string& body, Headers headers) {
     const Services services{gateway, *this,   hub,     metrics, waits,       watches, backups,
-                            options, schemas, answers, ledger,  second_look, agent,   turns};
+                            options, schemas, answers, rate_limiter,  auth_refresh, agent,   large_reads};
     auto call = std::make_shared<FakeCall>(services);
     call->request.method = method;
     call->request.target = target;
@@ -125,10 +125,10 @@ std::shared_ptr<FakeCall> Desk::send(Method method, const std::string& target,
     call->request.headers = std::move(headers);
     call->request_id = "r1";
     call->speaks_consul = speaks_consul;
-    if (speaks_consul) consul::adopt(call->request);
+    if (speaks_consul) consul::normalise_headers(call->request);
     call->revision = gateway.applied();
     calls_.push_back(call);
-    begin_pass(*call, wire, {}, std::chrono::steady_clock::now());
+    authenticate(*call, transport, {}, std::chrono::steady_clock::now());
     dispatch(call);
     return call;
 }

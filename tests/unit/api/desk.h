@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "api/access/ledger.h"
-#include "api/access/second_look.h"
+#include "api/access/rate_limiter.h"
+#include "api/access/auth_refresh.h"
 #include "api/consul/agent.h"
-#include "api/consul/turns.h"
+#include "api/consul/large_read_limiter.h"
 #include "api/json/schema_book.h"
 #include "api/metrics.h"
 #include "api/router.h"
@@ -94,7 +94,7 @@ public:
     Header enrol(const std::string& name, statemachine::Policy policy,
                  statemachine::Allowance allowance = {});
 
-    WireProofs wire{};     // Of the requests from now on.
+    TransportCredentials transport{};     // Of the requests from now on.
     bool speaks_consul{};  // Likewise.
     ServerOptions options;
     FakeGateway gateway;
@@ -104,10 +104,10 @@ public:
     Places waits{options.waits_max};
     Places watches{options.watches_max};
     Places backups{options.backups_max};
-    Ledger ledger{};
-    SecondLook second_look{};
+    RateLimiter rate_limiter{};
+    AuthRefresh auth_refresh{};
     consul::Agent agent{};
-    consul::Turns turns{};
+    consul::LargeReadLimiter large_reads{};
     Budget answers{options.answers_bytes_max};
 
 private:

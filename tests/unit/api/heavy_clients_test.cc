@@ -21,15 +21,17 @@ using testing::RawClient;
 using testing::Running;
 using ::testing::StartsWith;
 
-// Its answer has 6 MiB, more than the kernel takes for a client that does not read.
+// The response has 6 MiB, which is more than the kernel buffers for a client that does not read.
 std::string large_list_of(Running& running) {
     running.gateway.put("large", std::string(1U << 20U, '\1'));
     return get("/v1/config?prefix=large");
 }
 
-bool holds_an_answer(Running& running) { return metric(running, "gavel_http_answer_bytes") != "0"; }
+bool holds_a_response(Running& running) {
+    return metric(running, "gavel_http_answer_bytes") != "0";
+}
 
-TEST(SlowClient, GetsItsWholeAnswerWhileItTakesSome) {
+TEST(SlowClient, GetsItsWholeResponseWhileItKeepsReading) {
     Running running(ServerOptions{.write_time = 1s});
     auto client = running.client();
     client.send(large_list_of(running));
@@ -41,18 +43,18 @@ TEST(SlowClient, GetsItsWholeAnswerWhileItTakesSome) {
     EXPECT_TRUE(client.read_response().ends_with("}"));
 }
 
-TEST(SlowClient, IsCutWhenItTakesNothing) {
+TEST(SlowClient, IsDisconnectedWhenItReadsNothing) {
     Running running(ServerOptions{.write_time = 1s});
     auto client = running.client();
     client.send(large_list_of(running));
     EXPECT_THAT(client.read_until("\r\n"), StartsWith("HTTP/1.1 200"));
 
-    ASSERT_TRUE(eventually([&] { return !holds_an_answer(running); }));
+    ASSERT_TRUE(eventually([&] { return !holds_a_response(running); }));
 
     EXPECT_LT(client.read_to_end().size(), 6U << 20U);
 }
 
-TEST(SlowClient, HasItsTimeForEachPartOfABody) {
+TEST(SlowClient, GetsANewTimeoutForEachPartOfABody) {
     Running running(ServerOptions{.body_time = 1s});
     auto client = running.client();
     const std::string request = put("/v1/config/a", std::string(1U << 20U, 'v'));
@@ -65,7 +67,7 @@ TEST(SlowClient, HasItsTimeForEachPartOfABody) {
     EXPECT_THAT(client.read_response(), StartsWith("HTTP/1.1 201"));
 }
 
-TEST(HeavyClient, ThatReadsNothingShutsOnlyLargeAnswersOut) {
+TEST(HeavyClient, ThatReadsNothingBlocksOnlyLargeResponses) {
     Running running(ServerOptions{.answers_bytes_max = 1U << 20U, .pressed_time = 1h});
     const std::string list = large_list_of(running);
     auto heavy = running.client();
@@ -77,22 +79,22 @@ TEST(HeavyClient, ThatReadsNothingShutsOnlyLargeAnswersOut) {
     EXPECT_THAT(running.client().ask(get("/v1/config?keys_only=true")), StartsWith("HTTP/1.1 200"));
 
     heavy.hang_up();
-    EXPECT_TRUE(eventually([&] { return !holds_an_answer(running); }));
+    EXPECT_TRUE(eventually([&] { return !holds_a_response(running); }));
 }
 
-TEST(HeavyClient, ThatReadsNothingIsCutSoonWhenOthersNeedTheRoom) {
+TEST(HeavyClient, ThatReadsNothingIsDisconnectedSoonWhenTheBudgetIsExhausted) {
     Running running(
         ServerOptions{.answers_bytes_max = 1U << 20U, .write_time = 1h, .pressed_time = 1s});
     auto heavy = running.client();
     heavy.send(large_list_of(running));
     heavy.read_until("\r\n");
 
-    ASSERT_TRUE(eventually([&] { return !holds_an_answer(running); }));
+    ASSERT_TRUE(eventually([&] { return !holds_a_response(running); }));
 
     EXPECT_LT(heavy.read_to_end().size(), 6U << 20U);
 }
 
-// Two of them have more than the budget between them, and each has less.
+// The two bodies together exceed the budget, but neither does alone.
 std::vector<RawClient> stall_two_bodies(Running& running) {
     const std::string request = put("/v1/config/a", std::string(1U << 20U, 'v'));
     std::vector<RawClient> clients;
@@ -103,7 +105,7 @@ std::vector<RawClient> stall_two_bodies(Running& running) {
     return clients;
 }
 
-TEST(HeavyClient, ThatStallsInABodyShutsOnlyLargeRequestsOut) {
+TEST(HeavyClient, ThatStallsInABodyBlocksOnlyLargeRequests) {
     Running running(ServerOptions{.bodies_bytes_max = 390'000, .pressed_time = 1h});
     const auto stalled = stall_two_bodies(running);
     const std::string large = put("/v1/config/b", std::string(300'000, 'v'));
@@ -113,7 +115,7 @@ TEST(HeavyClient, ThatStallsInABodyShutsOnlyLargeRequestsOut) {
     EXPECT_THAT(running.client().ask(put("/v1/config/c", "v")), StartsWith("HTTP/1.1 201"));
 }
 
-TEST(HeavyClient, ThatStallsInABodyIsCutSoonWhenOthersNeedTheRoom) {
+TEST(HeavyClient, ThatStallsInABodyIsDisconnectedSoonWhenTheBudgetIsExhausted) {
     Running running(
         ServerOptions{.bodies_bytes_max = 190'000, .body_time = 1h, .pressed_time = 100ms});
 
@@ -135,7 +137,7 @@ TEST(HeavyClient, ThatWaitsForALockHoldsNothingOfTheBudget) {
                 StartsWith("HTTP/1.1 200"));
 }
 
-TEST(ManyWatchers, EachGetEveryChangeInOrderThoughMostWaitTheirTurn) {
+TEST(ManyWatchers, EachGetEveryChangeInOrderThoughMostWritesAreQueued) {
     Running running;
     std::vector<RawClient> watchers;
     for (int i = 0; i < 200; ++i) {

@@ -10,7 +10,7 @@
 namespace gavel::api {
 namespace {
 
-struct Past {
+struct IndexedHistory {
     void run(statemachine::Command command) {
         state.apply(state.applied() + 1, {.command = std::move(command)});
     }
@@ -20,45 +20,47 @@ struct Past {
     HistoryIndex index{};
 };
 
-TEST(HistoryIndex, SkipsToTheStretchThatConcernsAWatcher) {
-    Past past;
-    for (int i = 1; i <= 1'900; ++i) past.put(i == 1'000 ? "quiet/a" : "busy");
+TEST(HistoryIndex, SkipsToTheFirstSegmentThatMatchesTheFilter) {
+    IndexedHistory history;
+    for (int i = 1; i <= 1'900; ++i) history.put(i == 1'000 ? "quiet/a" : "busy");
 
-    EXPECT_EQ(past.index.skip(past.state, {.keys = {"quiet/a"}}, 0), 768U);
-    EXPECT_EQ(past.index.skip(past.state, {.prefixes = {"qui"}}, 0), 768U);
-    EXPECT_EQ(past.index.skip(past.state, {.keys = {"qui"}}, 0), 1'792U);
-    EXPECT_EQ(past.index.skip(past.state, {.locks = {"qui"}}, 0), 1'792U);
-    EXPECT_EQ(past.index.skip(past.state, {.keys = {"busy"}}, 5), 5U);
+    EXPECT_EQ(history.index.skip(history.state, {.keys = {"quiet/a"}}, 0), 768U);
+    EXPECT_EQ(history.index.skip(history.state, {.prefixes = {"qui"}}, 0), 768U);
+    EXPECT_EQ(history.index.skip(history.state, {.keys = {"qui"}}, 0), 1'792U);
+    EXPECT_EQ(history.index.skip(history.state, {.locks = {"qui"}}, 0), 1'792U);
+    EXPECT_EQ(history.index.skip(history.state, {.keys = {"busy"}}, 5), 5U);
 }
 
-TEST(HistoryIndex, SkipsLessAtOnceForAWatcherOfManyNames) {
-    Past past;
-    for (int i = 1; i <= 1'900; ++i) past.put("busy");
+TEST(HistoryIndex, SkipsLessPerCallForAFilterWithManyNames) {
+    IndexedHistory history;
+    for (int i = 1; i <= 1'900; ++i) history.put("busy");
 
-    EXPECT_EQ(past.index.skip(past.state, {.keys = std::vector<std::string>(256, "quiet")}, 0),
-              1'024U);
+    EXPECT_EQ(
+        history.index.skip(history.state, {.keys = std::vector<std::string>(256, "quiet")}, 0),
+        1'024U);
 }
 
-TEST(HistoryIndex, SkipsNothingThatAWatcherWantsWhileTheHistoryMovesOn) {
-    Past past;
+TEST(HistoryIndex, SkipsNoMatchingEventWhileTheHistoryAdvances) {
+    IndexedHistory history;
     Prng prng(1);
     const auto name = [&] { return std::to_string(prng.between(0, 999)); };
     int skips = 0;
     for (int round = 0; round < 300; ++round) {
-        // Now and then more than the history holds.
+        // Some rounds make more changes than the history retains.
         for (auto left = round % 100 == 0 ? 2'500 : prng.between(0, 40); left > 0; --left) {
-            prng.chance(90) ? past.put(name())
-                            : past.run(statemachine::AcquireLock{.name = name(), .ttl = 1'000});
+            prng.chance(90) ? history.put(name())
+                            : history.run(statemachine::AcquireLock{.name = name(), .ttl = 1'000});
         }
-        const WatchFilter filter{.prefixes = {name()}, .keys = {name()}, .locks = {name()}};
-        const auto after = prng.between(past.state.globals().history_floor, past.state.applied());
+        const core::WatchFilter filter{.prefixes = {name()}, .keys = {name()}, .locks = {name()}};
+        const auto after =
+            prng.between(history.state.globals().history_floor, history.state.applied());
 
-        const auto skipped = past.index.skip(past.state, filter, after);
+        const auto skipped = history.index.skip(history.state, filter, after);
 
         skips += skipped > after ? 1 : 0;
-        const auto changes = past.state.history(after, 2'000);
+        const auto changes = history.state.history(after, 2'000);
         const auto wanted = select(filter, changes);
-        EXPECT_LE(skipped, wanted.empty() ? past.state.applied() : wanted.front()->revision - 1);
+        EXPECT_LE(skipped, wanted.empty() ? history.state.applied() : wanted.front()->revision - 1);
     }
     EXPECT_GT(skips, 50);
 }

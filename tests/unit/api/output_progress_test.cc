@@ -5,13 +5,13 @@
 namespace gavel::api {
 namespace {
 
-// A Unix socket tells the memory of its small pieces, which is more than was ever written.
+// A Unix socket reports the memory of its small pieces, which exceeds the bytes written.
 TEST(OutputProgress, IsSeenWhereTheKernelHoldsMoreThanWasWritten) {
     OutputProgress progress;
     progress.end_write(40'000);
-    EXPECT_FALSE(progress.look(200'000).any);
-    EXPECT_FALSE(progress.look(200'000).any);
-    EXPECT_TRUE(progress.look(199'232).any);
+    EXPECT_FALSE(progress.sample(200'000).any);
+    EXPECT_FALSE(progress.sample(200'000).any);
+    EXPECT_TRUE(progress.sample(199'232).any);
 }
 
 }  // namespace

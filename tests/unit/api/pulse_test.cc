@@ -12,30 +12,30 @@ using testing::Desk;
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-// What a pulse has told within the next so many looks.
-std::string told_within(Desk& desk, testing::FakeCall& pulse, int looks) {
+// Returns what the pulse sends within the given number of sampling intervals.
+std::string sent_within(Desk& desk, testing::FakeCall& pulse, int samples) {
     desk.take_mail();
-    for (int i = 0; i < looks; ++i) desk.pass(std::chrono::milliseconds(200));
+    for (int i = 0; i < samples; ++i) desk.pass(std::chrono::milliseconds(200));
     return std::exchange(pulse.stream, {});
 }
 
-bool tells_of_a_change(Desk& desk, testing::FakeCall& pulse) {
-    return told_within(desk, pulse, 1).find("event: changed") != std::string::npos;
+bool reports_a_change(Desk& desk, testing::FakeCall& pulse) {
+    return sent_within(desk, pulse, 1).find("event: changed") != std::string::npos;
 }
 
-TEST(PulseStream, TellsOnceOfAllChangesBetweenTwoLooksAndOfNoOthers) {
+TEST(PulseStream, ReportsMatchingChangesOncePerSampleAndNoOthers) {
     Desk desk;
     const auto pulse = desk.get("/v1/pulse?prefix=app/");
-    EXPECT_TRUE(tells_of_a_change(desk, *pulse));
+    EXPECT_TRUE(reports_a_change(desk, *pulse));
 
     desk.gateway.put("other", "v");
-    EXPECT_FALSE(tells_of_a_change(desk, *pulse));
+    EXPECT_FALSE(reports_a_change(desk, *pulse));
 
     for (int i = 0; i < 50; ++i) desk.gateway.put("app/a", "secret");
-    EXPECT_EQ(told_within(desk, *pulse, 1), "event: changed\ndata: {\"revision\":51}\n\n");
+    EXPECT_EQ(sent_within(desk, *pulse, 1), "event: changed\ndata: {\"revision\":51}\n\n");
 }
 
-TEST(PulseStream, TellsOfTheQueueOfItsLockAndOfTheHoldersLeases) {
+TEST(PulseStream, ReportsTheQueueOfItsLockAndTheHoldersLeases) {
     using statemachine::AcquireLock;
     Desk desk;
     desk.gateway.lease = std::chrono::seconds(7);
@@ -45,54 +45,54 @@ TEST(PulseStream, TellsOfTheQueueOfItsLockAndOfTheHoldersLeases) {
     for (const char* name : {"a", "ab"})
         desk.gateway.run(AcquireLock{.name = name, .session = holder});
     const auto pulse = desk.get("/v1/pulse?lock=a");
-    EXPECT_THAT(told_within(desk, *pulse, 0), HasSubstr(R"("expires_in":"7s")"));
+    EXPECT_THAT(sent_within(desk, *pulse, 0), HasSubstr(R"("expires_in":"7s")"));
 
     desk.gateway.run(AcquireLock{.name = "ab", .session = one, .wait = 9'000});
-    EXPECT_FALSE(tells_of_a_change(desk, *pulse));
+    EXPECT_FALSE(reports_a_change(desk, *pulse));
     desk.gateway.run(AcquireLock{.name = "a", .session = one, .wait = 9'000});
-    EXPECT_TRUE(tells_of_a_change(desk, *pulse));
+    EXPECT_TRUE(reports_a_change(desk, *pulse));
 
     desk.gateway.run(statemachine::EndSession{one});
     desk.gateway.run(AcquireLock{.name = "a", .session = other, .wait = 9'000});
-    EXPECT_TRUE(tells_of_a_change(desk, *pulse)) << "the queue is as long as it was";
+    EXPECT_TRUE(reports_a_change(desk, *pulse)) << "the queue is as long as it was";
     desk.gateway.run(AcquireLock{.name = "a", .session = other, .details = {"{}"}, .wait = 9'000});
-    EXPECT_TRUE(tells_of_a_change(desk, *pulse)) << "only its metadata is another";
+    EXPECT_TRUE(reports_a_change(desk, *pulse)) << "only its metadata is another";
     const json waited = desk.get("/v1/locks?waited")->json().at("locks");
     ASSERT_EQ(waited.size(), 1U);
     EXPECT_EQ(waited[0].at("name"), "a");
     EXPECT_TRUE(waited[0].contains("waited_since"));
 }
 
-TEST(PulseStream, TellsOfAWaitThatCameAndWentBetweenTwoLooks) {
+TEST(PulseStream, ReportsAWaitThatStartedAndEndedBetweenTwoSamples) {
     for (const char* target : {"/v1/pulse?locks=", "/v1/pulse?session=s2"}) {
         Desk desk;
         const auto holder = desk.gateway.open_session();
         const auto brief = desk.gateway.open_session();
         desk.gateway.run(statemachine::AcquireLock{.name = "a", .session = holder});
         const auto pulse = desk.get(target);
-        told_within(desk, *pulse, 1);
+        sent_within(desk, *pulse, 1);
 
         desk.gateway.run(statemachine::AcquireLock{.name = "a", .session = brief, .wait = 9'000});
         desk.gateway.run(statemachine::ReleaseLock{.name = "a", .session = brief});
 
-        EXPECT_TRUE(tells_of_a_change(desk, *pulse)) << target;
-        EXPECT_FALSE(tells_of_a_change(desk, *pulse)) << target;
+        EXPECT_TRUE(reports_a_change(desk, *pulse)) << target;
+        EXPECT_FALSE(reports_a_change(desk, *pulse)) << target;
     }
 }
 
-TEST(PulseStream, TellsThatAKeysPastWasErased) {
+TEST(PulseStream, ReportsThatAKeysHistoryWasErased) {
     Desk desk;
     desk.gateway.raise_level();
     for (const char* value : {"1", "2"}) desk.gateway.put("k", value);
     const auto pulse = desk.get("/v1/pulse?key=k&prefix=");
-    told_within(desk, *pulse, 1);
+    sent_within(desk, *pulse, 1);
 
     desk.gateway.run(statemachine::ErasePast{"k"});
 
-    EXPECT_TRUE(tells_of_a_change(desk, *pulse));
+    EXPECT_TRUE(reports_a_change(desk, *pulse));
 }
 
-TEST(PulseStream, HidesWhatOthersHoldByASessionOfAnonymous) {
+TEST(PulseStream, HidesUnreadableLocksOfAnAnonymousSession) {
     namespace verb = statemachine::verb;
     Desk desk;
     const auto session = desk.gateway.open_session();
@@ -100,39 +100,39 @@ TEST(PulseStream, HidesWhatOthersHoldByASessionOfAnonymous) {
     const auto some = desk.enrol(
         "some", {.rules = {{statemachine::Realm::locks, "pub/", verb::read | verb::acquire}}});
     const auto pulse = desk.get("/v1/pulse?session=s1", {some});
-    told_within(desk, *pulse, 1);
+    sent_within(desk, *pulse, 1);
 
     desk.gateway.run(statemachine::AcquireLock{.name = "secret", .session = session});
-    EXPECT_FALSE(tells_of_a_change(desk, *pulse));
+    EXPECT_FALSE(reports_a_change(desk, *pulse));
     desk.gateway.run(statemachine::AcquireLock{.name = "pub/a", .session = session});
-    EXPECT_TRUE(tells_of_a_change(desk, *pulse));
+    EXPECT_TRUE(reports_a_change(desk, *pulse));
 }
 
-TEST(PulseStream, TellsOfTheEndOfItsSession) {
+TEST(PulseStream, ReportsTheEndOfItsSession) {
     Desk desk;
     const auto session = desk.gateway.open_session();
     const auto pulse = desk.get("/v1/pulse?session=s1");
-    told_within(desk, *pulse, 1);
+    sent_within(desk, *pulse, 1);
 
     desk.gateway.run(statemachine::EndSession{session});
 
-    EXPECT_TRUE(tells_of_a_change(desk, *pulse));
+    EXPECT_TRUE(reports_a_change(desk, *pulse));
 }
 
-TEST(PulseStream, BeatsEachSecondAndTellsHealthWhenItDiffers) {
+TEST(PulseStream, BeatsEachSecondAndSendsHealthWhenItChanges) {
     Desk desk({.cluster_name = "production"});
     const auto pulse = desk.get("/v1/pulse?members");
-    EXPECT_THAT(told_within(desk, *pulse, 0), HasSubstr("event: health"));
-    const std::string quiet = told_within(desk, *pulse, 5);
+    EXPECT_THAT(sent_within(desk, *pulse, 0), HasSubstr("event: health"));
+    const std::string quiet = sent_within(desk, *pulse, 5);
     EXPECT_THAT(quiet, HasSubstr(R"("cluster_name":"production")"));
     EXPECT_THAT(quiet, Not(HasSubstr("event: health")));
 
     desk.gateway.edit_status().leader_id = 0;
 
-    EXPECT_THAT(told_within(desk, *pulse, 5), HasSubstr(R"("code":"no-leader-known")"));
+    EXPECT_THAT(sent_within(desk, *pulse, 5), HasSubstr(R"("code":"no-leader-known")"));
 }
 
-TEST(PulseStream, TellsNothingOfWhatItsCallerMayNotReadAndEndsWithHisRights) {
+TEST(PulseStream, HidesUnreadableDataAndClosesWhenTheCallerLosesItsRights) {
     Desk desk;
     desk.gateway.lease = std::chrono::seconds(7);
     const auto holder = desk.gateway.open_session();
@@ -141,17 +141,17 @@ TEST(PulseStream, TellsNothingOfWhatItsCallerMayNotReadAndEndsWithHisRights) {
     const auto app = desk.enrol(
         "app", {.rules = {{statemachine::Realm::config, "app/", statemachine::verb::read}}});
     const auto pulse = desk.get("/v1/pulse?key=secret&lock=a&session=s1&members", {app});
-    const std::string first = told_within(desk, *pulse, 6);
+    const std::string first = sent_within(desk, *pulse, 6);
     EXPECT_THAT(first, HasSubstr("event: beat"));
     EXPECT_THAT(first, Not(HasSubstr("event: health")));
     EXPECT_THAT(first, Not(HasSubstr("event: leases")));
 
     desk.gateway.put("secret", "v");
     desk.gateway.run(statemachine::EndSession{holder});
-    EXPECT_FALSE(tells_of_a_change(desk, *pulse));
+    EXPECT_FALSE(reports_a_change(desk, *pulse));
 
     desk.change_access(statemachine::SetPolicy{{.name = "app"}});
-    EXPECT_THAT(told_within(desk, *pulse, 1), HasSubstr("event: access"));
+    EXPECT_THAT(sent_within(desk, *pulse, 1), HasSubstr("event: access"));
     EXPECT_TRUE(pulse->ended);
     EXPECT_EQ(desk.watches.taken(), 0U);
 }

@@ -660,7 +660,7 @@ void see_access(Rounds& rounds) {
         const auto [target, body] = testing::sample_of(route);
         Desk desk({}, {.idempotency_bytes = 1, .idempotency_reserve_bytes = 0},
                   {testing::a_member(1)});
-        desk.wire.is_operator_at_socket = true;
+        desk.transport.is_socket_operator = true;
         desk.gateway.refuses_what_the_level_lacks = true;
         rounds.see(desk, route.method, target, body);
         desk.change_access(statemachine::EnableAccess{});
@@ -680,7 +680,7 @@ void see_access(Rounds& rounds) {
             rounds.see(desk, route.method, target, body);
         }
         Desk used({}, {}, {testing::a_member(1)});
-        used.wire.is_operator_at_socket = true;
+        used.transport.is_socket_operator = true;
         used.change_access(statemachine::EnableAccess{});
         used.put("/v1/config/other", "1", key);
         rounds.see(used, route.method, target, body, key);
@@ -688,7 +688,7 @@ void see_access(Rounds& rounds) {
         rounds.see(used, M::get, "/v1/access/can?identity=x&realm=locks&verb=read");
     }
     Desk full({}, {.idempotency_keys = 1, .policies = 2, .identities = 1}, {testing::a_member(1)});
-    full.wire.is_operator_at_socket = true;
+    full.transport.is_socket_operator = true;
     // From level 8 on, a full table of keys no longer stops this request.
     full.gateway.run(statemachine::RaiseLevel{statemachine::files_level, 1});
     full.put("/v1/config/other", "1", {{"idempotency-key", "another"}});
@@ -750,7 +750,7 @@ TEST(OpenApi, HasEachHeaderFieldThatIsLookedAtAndNoOther) {
         Desk desk;
         const std::string path = route.template_text();
         if (path.starts_with("/v1/access") || path == "/v1/history") desk.gateway.raise_level();
-        desk.wire.is_operator_at_socket = true;
+        desk.transport.is_socket_operator = true;
         const auto [target, body] = testing::sample_of(route);
         for (const auto& [name, value] : wrong) {
             std::string lower = name;

@@ -5,7 +5,7 @@
 namespace gavel::api {
 namespace {
 
-TEST(StreamOutput, GoesOnWithTheRestOfAPieceThatTheKernelTookInPart) {
+TEST(StreamOutput, ContinuesWithTheRestOfAPartlyWrittenPiece) {
     StreamOutput output;
     output.add(std::make_shared<const std::string>("first"));
 
@@ -20,26 +20,26 @@ TEST(StreamOutput, GoesOnWithTheRestOfAPieceThatTheKernelTookInPart) {
     EXPECT_EQ(output.bytes(), 0U);
 }
 
-TEST(StreamOutput, ExcusesOneLargePieceEvenBehindWhatAwaitedItsTurn) {
+TEST(StreamOutput, ExemptsOneLargePieceEvenAfterDelayedOutput) {
     const auto piece = std::make_shared<const std::string>(100, 'x');
     StreamOutput output;
     output.add(piece);
-    output.excuse();
+    output.exempt();
 
     for (int i = 0; i < 2; ++i) {
         output.add(piece);
-        output.excuse_once();
-        EXPECT_EQ(output.excused(), 200U);
+        output.exempt_once();
+        EXPECT_EQ(output.exempt_bytes(), 200U);
     }
 
     output.begin_write();
     output.on_written(300);
     output.add(piece);
-    output.excuse_once();
-    EXPECT_EQ(output.excused(), 100U);
+    output.exempt_once();
+    EXPECT_EQ(output.exempt_bytes(), 100U);
 }
 
-TEST(StreamOutput, HasNoSolePieceBesideAnotherOrBehindAWrite) {
+TEST(StreamOutput, HasNoSolePieceWithTwoQueuedOrDuringAWrite) {
     const auto piece = std::make_shared<const std::string>("piece");
     StreamOutput output;
     output.add(piece);

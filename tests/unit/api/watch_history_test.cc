@@ -1,4 +1,5 @@
-// What a watcher that reads the history may cost, and that a quiet one keeps its place in it.
+// These tests bound the cost of reading the history, and check that an idle watch keeps its
+// position.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -52,7 +53,7 @@ TEST(HistoryPiece, IsFollowedByOthersUntilAStreamHasEverything) {
     EXPECT_THAT(call->stream, HasSubstr("at last"));
 }
 
-TEST(HistoryPiece, WithALargeRevisionWaitsForItsTurnAndMissesNothingMeanwhile) {
+TEST(HistoryPiece, WithALargeRevisionIsQueuedAndMissesNothingMeanwhile) {
     Desk desk;
     for (int i = 0; i < 300; ++i) desk.gateway.put("a/" + std::to_string(i), "v");
     desk.gateway.run(statemachine::DeletePrefix{.key = "a"});
@@ -70,7 +71,7 @@ TEST(HistoryPiece, WithALargeRevisionWaitsForItsTurnAndMissesNothingMeanwhile) {
     EXPECT_EQ(poll->json()["events"][0]["key"], "later");
 }
 
-TEST(HistoryPiece, WithALargeValueWaitsForItsTurn) {
+TEST(HistoryPiece, WithALargeValueIsQueued) {
     Desk desk;
     desk.gateway.put("k", std::string(100'000, 'v'));
 
@@ -83,7 +84,7 @@ TEST(HistoryPiece, WithALargeValueWaitsForItsTurn) {
     EXPECT_THAT(stream->stream, HasSubstr("id: 1."));
 }
 
-TEST(WatchBatch, IsHandedAtOnceToAllFiltersThatWantTheSameOfIt) {
+TEST(WatchBatch, IsDeliveredAtOnceToAllFiltersWithTheSameSelection) {
     Desk desk;
     for (int i = 0; i < 1'000; ++i) desk.gateway.put("a/" + std::to_string(i), "v");
     std::vector<std::shared_ptr<testing::FakeCall>> streams(1'200);
@@ -98,7 +99,7 @@ TEST(WatchBatch, IsHandedAtOnceToAllFiltersThatWantTheSameOfIt) {
     EXPECT_THAT(streams.back()->stream, HasSubstr("id: 1001."));
 }
 
-TEST(WatchBatch, PassesOverFiltersThatEachWantAnotherLargePartAndTheyReadTheHistory) {
+TEST(WatchBatch, SkipsFiltersWithDistinctLargeSelectionsWhichThenReadTheHistory) {
     constexpr int filters = 50;
     constexpr int keys = 1'000;
     Desk desk;
@@ -153,12 +154,12 @@ TEST(WatchNames, AreBoundedForLargeFiltersThatDiffer) {
               "retry: 1000\n\n");
     const auto few = desk.get("/v1/watch?key=few");
     ASSERT_TRUE(few->streaming);
-    few->events.on_gone();  // Its name counts, too.
+    few->events.on_gone();  // Its name counts against the limit, too.
     first->events.on_gone();
     EXPECT_TRUE(watch(9'999)->streaming);
 }
 
-TEST(QuietWatcher, ThatResumesFarBehindIsToldItsPositionOnceItHasCaughtUp) {
+TEST(QuietWatcher, ThatResumesFarBehindReceivesItsPositionOnceItHasCaughtUp) {
     Desk desk({}, {.history_changes = 10});
     for (int i = 0; i < 30; ++i) desk.gateway.put("loud", "v");
 

@@ -90,10 +90,10 @@ TEST(WatchHub, AgreesWithItsFiltersWhateverComesAndGoes) {
         }
         return text;
     };
-    std::vector<std::pair<WatchFilter, std::shared_ptr<Recorder>>> watchers;
+    std::vector<std::pair<core::WatchFilter, std::shared_ptr<Recorder>>> watchers;
     for (Revision revision = 1; revision < 2'000; ++revision) {
         if (prng.chance(60) || watchers.empty()) {
-            WatchFilter filter;
+            core::WatchFilter filter;
             for (auto count = prng.below(3); count > 0; --count) filter.prefixes.push_back(name());
             for (auto count = prng.below(3); count > 0; --count) filter.keys.push_back(name());
             watchers.emplace_back(filter, std::make_shared<Recorder>());

@@ -1,4 +1,4 @@
-#include "api/watch/watch_snapshot.h"
+#include "core/watch/watch_snapshot.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -62,7 +62,7 @@ void learn(Known& known, const SnapshotHeard& heard) {
 }
 
 // The same, out of the state itself.
-Known there(Desk& desk, const WatchFilter& filter) {
+Known there(Desk& desk, const core::WatchFilter& filter) {
     Known known;
     desk.gateway.read({.stale = true}, [&](const statemachine::Machine* state, auto) {
         for (const auto& value : state->keys("", "", 100'000)) {
@@ -388,7 +388,7 @@ protected:
     Desk desk_{{}, {.members = 1'000}};
     statemachine::SessionId session_ = desk_.gateway.open_session();
     int value_ = 0;
-    WatchFilter filter_{.prefixes = {"a/", "b/1"},
+    core::WatchFilter filter_{.prefixes = {"a/", "b/1"},
                         .keys = {"a1", "c2", "c3"},
                         .locks = {"a/", "c"},
                         .members = true};

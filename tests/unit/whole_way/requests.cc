@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "api/consul/ids.h"
-#include "api/consul/wishes.h"
+#include "api/consul/request.h"
 #include "api/durations.h"
 #include "api/numbers.h"
 #include "base/address.h"

@@ -55,7 +55,7 @@ void send_requests(std::uint64_t seed, Met& met) {
         const api::Request& asked = drawn.request;
         const std::size_t before = way.count();
 
-        desk.wire.is_operator_at_socket = drawn.is_at_socket;
+        desk.transport.is_socket_operator = drawn.is_at_socket;
         desk.speaks_consul = drawn.speaks_consul;
         const auto call = desk.ask(asked.method, asked.target, asked.body, asked.headers);
 

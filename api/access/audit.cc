@@ -1,0 +1,143 @@
+#include "api/access/audit.h"
+
+#include "api/access/proxies.h"
+#include "api/access/rate_limiter.h"
+#include "api/consul/handlers.h"
+#include "api/consul/request.h"
+#include "api/resources/resources.h"
+#include "api/route.h"
+#include "base/hex.h"
+
+namespace gavel::api {
+
+std::string_view audit_event_of(const Call& call) {
+    if (call.auth.route == nullptr) return {};
+    const Route& route = *call.auth.route;
+    const bool writes = route.method != Method::get && !is_keep_alive(route);
+    if (!writes && route.handle != get_backup) return {};
+    const AuthContext& auth = call.auth;
+    if (auth.principal.rights == nullptr) return {};
+    // Membership changes, backups and forced releases count as operator actions for every caller.
+    const bool is_privileged =
+        route.right.realm == statemachine::Realm::members || !writes || is_forced_release(call);
+    if (route.handle == enable_access ||
+        (auth.is_enforced && (auth.principal.rights->is_operator() || is_privileged))) {
+        return "operator";
+    }
+    return call.services.options.access.audits_writes ? "write" : "";
+}
+
+bool is_keep_alive(const Route& route) {
+    return route.handle == keep_session_alive || route.handle == consul::renew_session;
+}
+
+bool is_forced_release(const Call& call) {
+    if (call.auth.route->handle != release_lock) return false;
+    const auto force = call.parameters.permission("force");
+    return force && *force;
+}
+
+std::string audit_subject_of(const statemachine::Needs& needs) {
+    constexpr std::size_t names_max = 8;
+    std::string subject;
+    std::size_t count = 0;
+    for (const auto& need : needs) {
+        const bool changes =
+            (need.verbs & (statemachine::verb::read | statemachine::verb::history)) == 0;
+        const bool covers_all_keys = need.name.empty() &&
+                                     need.kind == statemachine::Need::Kind::prefix &&
+                                     need.realm == statemachine::Realm::config;
+        // A change of all keys covers the other names, which must not push it out of the list.
+        if (changes && covers_all_keys) return "all keys";
+        if (!changes || need.name.empty() || ++count > names_max) continue;
+        subject += (subject.empty() ? "" : ", ") + need.name;
+    }
+    if (count > names_max) subject += " and " + std::to_string(count - names_max) + " more";
+    return subject;
+}
+
+void ConnectionAuditor::record(const Call& call, unsigned status) {
+    const AuthContext& auth = call.auth;
+    RateLimiter& rate_limiter = call.services.rate_limiter;
+    if (!auth.denial_reason.empty()) {
+        rate_limiter.refusals.fetch_add(1, std::memory_order_relaxed);
+        audit(call, "refusal", status);
+    } else if (const auto event = audit_event_of(call); !event.empty()) {
+        // Any client can send malformed requests, and their records would bury those of real
+        // changes.
+        const bool is_operator = auth.is_enforced ? auth.principal.rights->is_operator()
+                                                  : auth.credentials.transport.is_socket_operator;
+        if (auth.is_authorised || is_operator) audit(call, event, status);
+    }
+    if (!auth.is_enforced && !call.services.options.access.proxies.empty())
+        forwarded_address_ = client_address(call);
+    if (!auth.is_enforced || auth.principal.rights == nullptr ||
+        auth.principal.rights->id() != statemachine::anonymous_id || !auth.denial_reason.empty() ||
+        call.auth.route == nullptr || call.auth.route->right.mode == RouteRight::Mode::open) {
+        return anonymous_address_.clear();
+    }
+    rate_limiter.anonymous_requests.fetch_add(1, std::memory_order_relaxed);
+    record_anonymous(call, client_address(call), std::chrono::steady_clock::now(), status);
+}
+
+void ConnectionAuditor::refresh_anonymous(const Call& call,
+                                          std::chrono::steady_clock::time_point now) {
+    if (!anonymous_address_.empty()) return record_anonymous(call, anonymous_address_, now, 200);
+    // The watch may have started before access control was enabled.
+    if (call.auth.is_enforced || now - recorded_at_ < std::chrono::seconds(1)) return;
+    recorded_at_ = now;
+    const auto book = call.services.gateway.access();
+    const auto rights = book->is_on() ? identify(*book, call.auth.credentials).rights : nullptr;
+    if (rights != nullptr && rights->id() == statemachine::anonymous_id) {
+        record_anonymous(call, forwarded_address_.empty() ? address_ : forwarded_address_, now,
+                         200);
+    }
+}
+
+void ConnectionAuditor::record_anonymous(const Call& call, std::string address,
+                                         std::chrono::steady_clock::time_point now,
+                                         unsigned status) {
+    if (address == anonymous_address_ && now - recorded_at_ < std::chrono::minutes(1)) return;
+    anonymous_address_ = std::move(address);
+    recorded_at_ = now;
+    if (call.services.rate_limiter.record_anonymous(anonymous_address_, now))
+        audit(call, "anonymous", status);
+}
+
+std::string ConnectionAuditor::client_address(const Call& call) const {
+    const auto& proxies = call.services.options.access.proxies;
+    const auto* forwarded = proxies.empty() ? nullptr : call.request.header("x-forwarded-for");
+    return forwarded != nullptr ? forwarded_client(proxies, address_, *forwarded) : address_;
+}
+
+void ConnectionAuditor::audit(const Call& call, std::string_view event, unsigned status) const {
+    const auto& write = call.services.options.access.audit;
+    if (!write) return;
+    const AuthContext& auth = call.auth;
+    std::string proof = describe_credential(auth.principal);
+    if (auth.credentials.has_authorization &&
+        auth.principal.caller.by != statemachine::Caller::By::token) {
+        const std::string unknown = auth.credentials.token
+                                        ? "unknown token " + hex(auth.credentials.token->id)
+                                        : "malformed token";
+        proof = proof == "none" ? unknown : proof + ", " + unknown;
+    }
+    const bool is_first_operator =
+        !auth.is_enforced && auth.credentials.transport.is_socket_operator;
+    const std::string_view identity = auth.principal.rights == nullptr ? std::string_view()
+                                      : is_first_operator              ? statemachine::socket_name
+                                                          : auth.principal.rights->identity().name;
+    write({.event = event,
+           .identity = identity,
+           .proof = is_first_operator ? statemachine::socket_name : proof,
+           .address = event == "anonymous" ? anonymous_address_ : client_address(call),
+           .request_id = call.request_id,
+           .method = to_string(call.request.method),
+           .target =
+               call.speaks_consul ? consul::redact_token(call.request.target) : call.request.target,
+           .subject = auth.subject,
+           .status = status,
+           .reason = auth.denial_reason});
+}
+
+}  // namespace gavel::api

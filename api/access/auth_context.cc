@@ -1,0 +1,167 @@
+#include "api/access/auth_context.h"
+
+#include <algorithm>
+#include <limits>
+#include <string_view>
+
+#include "api/server/door.h"
+#include "base/hex.h"
+#include "statemachine/limits.h"
+
+namespace gavel::api {
+namespace {
+
+// Parses the field as RFC 6750, section 2.1, defines it.
+std::optional<tls::TokenDigest> bearer_token(std::string_view field) {
+    constexpr std::string_view scheme = "bearer ";
+    if (lower(field.substr(0, scheme.size())) != scheme) return std::nullopt;
+    field.remove_prefix(std::min(field.find_first_not_of(' ', scheme.size()), field.size()));
+    return tls::digest_token(field);
+}
+
+statemachine::Caller caller_from_transport(const statemachine::AccessBook& book,
+                                           const TransportCredentials& transport) {
+    using By = statemachine::Caller::By;
+    if (transport.is_socket_operator) return {.by = By::socket};
+    if (transport.certificate == nullptr) return {};
+    // The state that executes a command may list other names, so the command carries as many as
+    // fit.
+    constexpr std::size_t names_max = statemachine::caller_names_max;
+    const auto is_listed = [&](const std::string& name) {
+        return book.certificates.contains(name);
+    };
+    const auto listed =
+        static_cast<std::size_t>(std::ranges::count_if(*transport.certificate, is_listed));
+    std::size_t unlisted_left = names_max - std::min(names_max, listed);
+    std::vector<std::string> names;
+    for (const std::string& name : *transport.certificate) {
+        if (names.size() == names_max) break;
+        if (!is_listed(name)) {
+            if (unlisted_left == 0 || name.size() > statemachine::label_bytes_max) continue;
+            --unlisted_left;
+        }
+        names.push_back(name);
+    }
+    if (names.empty()) return {};
+    return {.by = By::certificate, .names = std::move(names)};
+}
+
+TransportCredentials usable_transport_credentials(const Request& request,
+                                                  const TransportCredentials& transport) {
+    if (transport == TransportCredentials{} || is_of_another_site(request)) return {};
+    // An attacker who can modify packets can forge a plain HTTP page of this host.
+    const auto* origin = request.header("origin");
+    const bool is_plain_page =
+        origin != nullptr && !with_lower_case_scheme(*origin).starts_with("https://");
+    return transport.certificate != nullptr && is_plain_page ? TransportCredentials{} : transport;
+}
+
+std::optional<Problem> check_rights(const statemachine::Ptr<statemachine::Rights>& rights,
+                                    statemachine::Revision history_floor, const AuthContext& auth) {
+    using statemachine::Denied;
+    if (rights == nullptr) return problem_of(Denied{Denied::Why::unproved}, {});
+    if (const auto denied = rights->denial(auth.needs, history_floor)) {
+        return problem_of(*denied, rights->identity().name);
+    }
+    if (auth.keeps_filter && rights != auth.filter_rights && !auth.keeps_filter(*rights)) {
+        return Problem{ProblemCode::rights_changed,
+                       "the caller's permissions on the watched keys or locks have changed; start "
+                       "the watch again"};
+    }
+    return std::nullopt;
+}
+
+}  // namespace
+
+Credentials credentials_of(const Request& request, const TransportCredentials& transport) {
+    Credentials credentials;
+    if (const auto* field = request.header("authorization")) {
+        credentials.has_authorization = true;
+        credentials.token = bearer_token(*field);
+    }
+    credentials.transport = usable_transport_credentials(request, transport);
+    return credentials;
+}
+
+bool has_same_credentials(const Request& request, const TransportCredentials& transport,
+                          const Request& previous, const Credentials& previous_credentials) {
+    if (usable_transport_credentials(request, transport) != previous_credentials.transport)
+        return false;
+    const auto* field = request.header("authorization");
+    if (field == nullptr) return !previous_credentials.has_authorization;
+    const auto* previous_field = previous.header("authorization");
+    // A proxy sends the requests of several clients over one connection.
+    return previous_field != nullptr && tls::constant_time_equal(*field, *previous_field);
+}
+
+Principal identify(const statemachine::AccessBook& book, const Credentials& credentials) {
+    statemachine::Caller caller;
+    if (book.is_on() && credentials.has_authorization) {
+        const auto known =
+            credentials.token ? book.tokens.find(credentials.token->id) : book.tokens.end();
+        if (known != book.tokens.end() && credentials.token->has_digest(known->second->digest)) {
+            caller = {.by = statemachine::Caller::By::token, .token = known->first};
+        } else if (book.is_narrowed()) {
+            return {};
+        }
+    }
+    if (book.is_on() && caller.by == statemachine::Caller::By::nothing) {
+        caller = caller_from_transport(book, credentials.transport);
+    }
+    auto rights = book.rights_of(caller);
+    return {std::move(caller), std::move(rights)};
+}
+
+std::string describe_credential(const Principal& principal) {
+    const statemachine::Caller& caller = principal.caller;
+    using By = statemachine::Caller::By;
+    if (caller.by == By::token) return "token " + hex(caller.token);
+    if (caller.by == By::certificate) {
+        const auto name =
+            std::ranges::find_first_of(caller.names, principal.rights->identity().certificates);
+        if (name != caller.names.end()) return "certificate " + *name;
+    }
+    return caller.by == By::socket ? "socket" : "none";
+}
+
+bool has_no_access(const statemachine::Rights* rights) {
+    return rights == nullptr ||
+           (rights->id() == statemachine::anonymous_id && rights->identity().policies.empty());
+}
+
+void AuthContext::identify_as_socket() {
+    principal.caller = {.by = statemachine::Caller::By::socket};
+    book.reset();  // This makes the connection's next request look up its caller again.
+}
+
+void AuthContext::set_rights(statemachine::Ptr<statemachine::Rights> rights) {
+    if (rights == principal.rights) return;
+    principal.rights = std::move(rights);
+    book.reset();
+}
+
+bool AuthContext::is_unprivileged() const {
+    return is_enforced && has_no_access(principal.rights.get());
+}
+
+std::optional<Problem> check_access(const statemachine::Ptr<statemachine::AccessBook>& book,
+                                    statemachine::Revision history_floor, const AuthContext& auth) {
+    if (!book->is_on()) return std::nullopt;
+    if (auth.is_identified_by(book))
+        return check_rights(auth.principal.rights, history_floor, auth);
+    return check_rights(identify(*book, auth.credentials).rights, history_floor, auth);
+}
+
+statemachine::Ptr<statemachine::AccessBook> authorising_book(const AuthContext& auth) {
+    constexpr auto highest_floor = std::numeric_limits<statemachine::Revision>::max();
+    if (!auth.is_enforced || check_rights(auth.principal.rights, highest_floor, auth))
+        return nullptr;
+    return auth.book.lock();
+}
+
+statemachine::Ptr<statemachine::Rights> rights_in(const statemachine::Machine& state,
+                                                  const AuthContext& auth) {
+    return identify(*state.access(), auth.credentials).rights;
+}
+
+}  // namespace gavel::api

@@ -1,0 +1,289 @@
+#include "api/access/authorisation.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "api/access/audit.h"
+#include "api/access/auth_refresh.h"
+#include "api/access/rate_limiter.h"
+#include "api/resources/resources.h"
+#include "api/route.h"
+#include "statemachine/access/needs.h"
+
+namespace gavel::api {
+namespace {
+
+// Checks the rights that were last looked up. The access book does not know how far back watches
+// can resume, so the query or the command authorises access to history.
+std::optional<Problem> precheck_rights(const AuthContext& auth) {
+    using statemachine::Denied;
+    if (!auth.is_enforced) return std::nullopt;
+    if (auth.principal.rights == nullptr) return problem_of(Denied{Denied::Why::unproved}, {});
+    const auto denied = auth.principal.rights->denial(auth.needs, 0);
+    if (!denied) return std::nullopt;
+    return problem_of(*denied, auth.principal.rights->identity().name);
+}
+
+void refresh_caller(const CallPtr& call, std::function<void(bool is_confirmed)> then) {
+    auto& services = call->services;
+    services.auth_refresh.refresh(services.gateway, services.mailbox,
+                                  [call, then = std::move(then)](bool is_confirmed) {
+                                      call->auth.has_refreshed = true;
+                                      identify_caller(*call);
+                                      then(is_confirmed);
+                                  });
+}
+
+// Until the anonymous identity is first restricted, an unknown token counts as anonymous, and that
+// identity would own whatever the request creates.
+bool has_unknown_token(const Call& call) {
+    return call.auth.credentials.token &&
+           call.auth.principal.caller.by != statemachine::Caller::By::token &&
+           call.services.gateway.level() >= statemachine::access_level;
+}
+
+void record_token_use(Call& call) {
+    AuthContext& auth = call.auth;
+    if (auth.received_at < auth.next_use_check) return;
+    auth.next_use_check = auth.received_at + std::chrono::seconds(1);
+    const Services& services = call.services;
+    const auto token = services.gateway.access()->token(auth.principal.caller.token);
+    if (token == nullptr) return;
+    const std::chrono::milliseconds since(std::abs(services.gateway.time() - token->used_at));
+    if (since < RateLimiter::use_precision ||
+        !services.rate_limiter.record_token_use(token->id, auth.received_at)) {
+        return;
+    }
+    const auto timer = std::make_shared<Timer>();  // The task keeps its own timer alive.
+    *timer = services.mailbox.after(std::chrono::seconds(1), [services, timer] {
+        for (auto uses = services.rate_limiter.take_token_uses(); !uses.empty();) {
+            const auto count = std::min(uses.size(), statemachine::noted_tokens_max);
+            const auto first = uses.end() - static_cast<std::ptrdiff_t>(count);
+            services.gateway.submit({.command = statemachine::NoteTokenUses{{first, uses.end()}},
+                                     .timeout = services.options.request_timeout},
+                                    [](const core::SubmitResult&) {});
+            uses.erase(first, uses.end());
+        }
+    });
+}
+
+bool is_stream_or_poll(const Call& call, const Route& route) {
+    if (route.stream != Route::Stream::when_it_waits) return route.stream == Route::Stream::always;
+    return call.speaks_consul ? call.asks_to_wait : call.parameters.find("wait") != nullptr;
+}
+
+Problem identity_limit_error(const statemachine::Identity& identity, std::uint64_t maximum,
+                             std::string_view unit, std::string_view limit) {
+    return {ProblemCode::limit_reached,
+            identity.name + " is limited to " + std::to_string(maximum) + ' ' + std::string(unit) +
+                " on each member; nothing was done",
+            R"(,"limit":"identity_)" + std::string(limit) + '"'};
+}
+
+Problem rate_limit_error(const statemachine::Identity& identity) {
+    // Released versions of `gavel import` match on "requests a second".
+    return identity_limit_error(identity, identity.allowance.rate, "requests a second", "rate");
+}
+
+// Returns whether a release, or the end of a session, would change anything.
+bool has_something_to_free(const statemachine::Machine& state,
+                           const statemachine::Command& command) {
+    if (const auto* end = std::get_if<statemachine::EndSession>(&command)) {
+        return state.session(end->session) != nullptr ||
+               state.ending_sessions().contains(end->session);
+    }
+    const auto& release = std::get<statemachine::ReleaseLock>(command);
+    if (release.session) {
+        const auto holder = state.holder(release.name, *release.session);
+        if (holder != nullptr) return release.token.value_or(holder->token) == holder->token;
+        return !release.token && state.place(release.name, *release.session) != 0;
+    }
+    const auto lock = state.lock(release.name, {.waiters = 0});
+    return lock &&
+           std::ranges::count(lock->holders, release.token, &statemachine::Holder::token) == 1;
+}
+
+std::optional<Problem> apply_limits(Call& call, const Route& route) {
+    const statemachine::Identity& identity = call.auth.principal.rights->identity();
+    RateLimiter& rate_limiter = call.services.rate_limiter;
+    // Operator routes are exempt, so that an operator can always raise its own limits.
+    const bool has_rate =
+        identity.allowance.rate != 0 && route.right.kind != statemachine::Need::Kind::operators;
+    if (has_rate && !rate_limiter.try_acquire_request(identity, std::chrono::steady_clock::now())) {
+        return rate_limit_error(identity);
+    }
+    if (!is_stream_or_poll(call, route)) return std::nullopt;
+    call.auth.stream_slot = rate_limiter.try_acquire_stream(identity);
+    if (call.auth.stream_slot != nullptr) return std::nullopt;
+    return identity_limit_error(identity, identity.allowance.streams, "watches", "streams");
+}
+
+// Applies the caller's limits to an authorised request, and runs the handler.
+void run_within_limits(const CallPtr& call, const Route& route, RouteRunner run) {
+    AuthContext& auth = call->auth;
+    auth.is_authorised = !auth.needs.empty();
+    if (auth.principal.caller.by == statemachine::Caller::By::token) record_token_use(*call);
+    if (route.right.mode == RouteRight::Mode::releases && !is_forced_release(*call)) {
+        const bool is_limited = auth.is_enforced && !is_keep_alive(route);
+        auth.exceeds_rate = is_limited && apply_limits(*call, route).has_value();
+        return run(call, route);
+    }
+    if (auth.is_enforced) {
+        if (const auto problem = apply_limits(*call, route)) return deny_request(call, *problem);
+    }
+    const auto& audit_failed = call->services.options.access.audit_stops_service;
+    if (audit_failed && !audit_event_of(*call).empty() && audit_failed()) {
+        // The record of this denial detects when the audit log is writable again.
+        return deny_request(call, {ProblemCode::audit_failed,
+                                   "this member cannot write to its audit log; nothing was done"});
+    }
+    run(call, route);
+}
+
+// Adds the rights that the route requires. Returns false if the request is public.
+bool add_route_needs(Call& call, const Route& route) {
+    using statemachine::Need;
+    using statemachine::Realm;
+    using Mode = RouteRight::Mode;
+    const RouteRight& right = route.right;
+    if (right.mode == Mode::open) {
+        // A verbose probe reveals details of the cluster.
+        const auto verbose = call.parameters.flag("verbose");
+        if (!verbose || !*verbose) return false;
+        call.auth.needs.push_back({Need::Kind::name, Realm::members, statemachine::verb::read});
+    } else if (right.mode == Mode::needs || right.mode == Mode::confirmed) {
+        const bool is_named =
+            route.capture == Route::Capture::rest || route.capture == Route::Capture::prefix;
+        call.auth.needs.push_back(
+            {right.kind, right.realm, right.verbs, is_named ? call.name : ""});
+    }
+    return true;
+}
+
+bool is_release(const statemachine::Command& command) {
+    const auto* release = std::get_if<statemachine::ReleaseLock>(&command);
+    return release != nullptr ? !release->force
+                              : std::holds_alternative<statemachine::EndSession>(command);
+}
+
+}  // namespace
+
+void authenticate(Call& call, const TransportCredentials& transport, const Request& previous,
+                  std::chrono::steady_clock::time_point now) {
+    AuthContext& auth = call.auth;
+    auth.needs.clear();  // This keeps the vector's capacity for the new request.
+    if (has_same_credentials(call.request, transport, previous, auth.credentials)) {
+        auth = {.credentials = std::move(auth.credentials),
+                .principal = std::move(auth.principal),
+                .book = std::move(auth.book),
+                .needs = std::move(auth.needs),
+                .next_use_check = auth.next_use_check};
+    } else {
+        auth = {.credentials = credentials_of(call.request, transport),
+                .needs = std::move(auth.needs)};
+    }
+    auth.received_at = now;
+    identify_caller(call);
+}
+
+void identify_caller(Call& call) {
+    const auto book = call.services.gateway.access();
+    call.auth.is_enforced = book->is_on();
+    if (call.auth.is_identified_by(book)) return;
+    call.auth.principal = identify(*book, call.auth.credentials);
+    call.auth.book = book;
+}
+
+void admit_request(const CallPtr& call, const Route& route, RouteRunner run) {
+    if (!add_route_needs(*call, route)) return run(call, route);
+    const AuthContext& auth = call->auth;
+    const bool is_by_socket = auth.principal.caller.by == statemachine::Caller::By::socket;
+    if (!is_by_socket && auth.is_identified_by(statemachine::closed_book())) {
+        return respond(
+            call, {ProblemCode::not_ready,
+                   "this member has not loaded the access control state yet; nothing was done"});
+    }
+    const bool must_be_confirmed =
+        auth.is_enforced && !is_by_socket && route.right.mode == RouteRight::Mode::confirmed;
+    const auto problem = precheck_rights(auth);
+    const bool may_be_outdated = auth.principal.rights == nullptr
+                                     ? auth.credentials.token.has_value()
+                                     : problem.has_value() || has_unknown_token(*call);
+    if (!must_be_confirmed && !may_be_outdated) {
+        return problem ? deny_request(call, *problem) : run_within_limits(call, route, run);
+    }
+    refresh_caller(call, [call, &route, run, must_be_confirmed](bool is_confirmed) {
+        if (const auto remaining = precheck_rights(call->auth))
+            return deny_request(call, *remaining);
+        if (must_be_confirmed && !is_confirmed) {
+            return respond(call, to_problem(core::Failure{core::Failure::Kind::no_leader}, false));
+        }
+        run_within_limits(call, route, run);
+    });
+}
+
+void require_rights(const CallPtr& call, statemachine::Needs needs,
+                    const std::function<void(const CallPtr&)>& then) {
+    call->auth.needs = std::move(needs);
+    const auto problem = precheck_rights(call->auth);
+    call->auth.is_authorised = !problem;
+    if (!problem) return then(call);
+    if (call->auth.has_refreshed) return deny_request(call, *problem);
+    refresh_caller(call, [call, then](bool) { require_rights(call, call->auth.needs, then); });
+}
+
+bool precheck_command(Call& call, const statemachine::Command& command) {
+    AuthContext& auth = call.auth;
+    if (!auth.is_enforced && !call.services.options.access.audits_writes) return true;
+    auth.needs = needs_of(command);
+    if (auth.subject.empty() && !audit_event_of(call).empty())
+        auth.subject = audit_subject_of(auth.needs);
+    auth.is_authorised = !precheck_rights(auth) && !auth.exceeds_rate;
+    if (is_release(command)) auth.needs.clear();
+    return auth.is_authorised;
+}
+
+void recheck_command(const CallPtr& call, const statemachine::Command& command,
+                     std::function<void(const CallPtr&)> then) {
+    if (!is_release(command)) return require_rights(call, call->auth.needs, then);
+    refresh_caller(call, [call, command, then = std::move(then)](bool) {
+        query(
+            call, {.stale = true, .timeout = call->services.options.request_timeout},
+            [call, command](const statemachine::Machine& state) {
+                const auto caller = identify(*state.access(), call->auth.credentials).caller;
+                return std::pair(state.denial(caller, command),
+                                 has_something_to_free(state, command));
+            },
+            [then](const CallPtr& current, const auto& found, std::uint64_t) {
+                const auto& [denied, frees] = found;
+                AuthContext& auth = current->auth;
+                if (denied) return deny_request(current, problem_of(*current, *denied));
+                // Without this check, releases that change nothing could fill the log at any rate.
+                if (auth.exceeds_rate && !frees && auth.principal.rights != nullptr) {
+                    return deny_request(current,
+                                        rate_limit_error(auth.principal.rights->identity()));
+                }
+                auth.is_authorised = true;
+                then(current);
+            },
+            [](const CallPtr& current, core::Failure failure) {
+                respond(current, to_problem(failure, false));
+            });
+    });
+}
+
+std::optional<Problem> recheck_access(Call& call) {
+    auto book = call.services.gateway.access();
+    if (book == call.auth.authorised_by) return std::nullopt;
+    auto problem = check_access(book, 0, call.auth);
+    if (!problem) call.auth.authorised_by = std::move(book);
+    return problem;
+}
+
+Problem problem_of(const Call& call, const statemachine::Denied& denied) {
+    const auto& rights = call.auth.principal.rights;
+    return problem_of(denied, rights != nullptr ? rights->identity().name : std::string());
+}
+
+}  // namespace gavel::api

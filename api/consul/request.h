@@ -1,0 +1,61 @@
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "api/call.h"
+#include "api/consul/error_reply.h"
+#include "base/result.h"
+
+// These functions parse the query and the headers of a request to Consul's API.
+namespace gavel::api::consul {
+
+inline constexpr std::size_t body_bytes_max = 512U << 10U;
+
+// The query parameters. As in Consul, a flag is set regardless of its value, and unknown names are
+// ignored.
+class QueryString {
+public:
+    explicit QueryString(std::string_view query);
+
+    // This is false if a parameter could not be decoded. That parameter may have been a condition.
+    bool is_valid() const { return is_valid_; }
+    bool has(std::string_view name) const;
+    // Returns the first value, or an empty view.
+    std::string_view value(std::string_view name) const;
+
+    // Returns an error if more than one of these parameters is given.
+    std::optional<ErrorReply> conflict(std::initializer_list<std::string_view> names) const;
+
+private:
+    std::vector<std::pair<std::string, std::string>> parameters_;
+    bool is_valid_ = true;
+};
+
+struct ReadParameters {
+    bool is_stale{};
+    statemachine::Revision index{};  // The read does not block if this is 0.
+    std::chrono::milliseconds wait{};
+};
+Result<ReadParameters, ErrorReply> parse_read_parameters(const Call& call,
+                                                         const QueryString& params);
+
+std::optional<ErrorReply> check_datacenter(const Call& call);
+std::optional<ErrorReply> check_body_size(const Call& call, std::string_view consul_option);
+
+// These headers mean nothing in Consul's API, so a client may repeat them. Terraform's provider
+// sends two Content-Type headers with each write.
+inline constexpr std::array<std::string_view, 2> ignored_fields{"content-type", "idempotency-key"};
+
+// Moves the token to the Authorization header, and drops the headers that only Gavel's own API
+// uses.
+void normalise_headers(Request& request);
+// Returns the target with its token hidden, for use in logs.
+std::string redact_token(std::string_view target);
+
+}  // namespace gavel::api::consul

@@ -1,0 +1,38 @@
+#include "api/watch/filter_parameters.h"
+
+#include <utility>
+
+#include "api/names.h"
+
+namespace gavel::api {
+namespace {
+
+std::optional<Problem> parse_filter_names(const Call& call, std::string_view parameter,
+                                          std::vector<std::string>& names) {
+    names = call.parameters.all(parameter);
+    for (const auto& name : names) {
+        const auto invalid =
+            parameter == "key" || parameter == "lock" ? check_name(name) : check_prefix(name);
+        if (invalid) return bad_parameter(parameter, invalid->why);
+    }
+    return std::nullopt;
+}
+
+}  // namespace
+
+Result<core::WatchFilter, Problem> parse_watch_filter(const Call& call) {
+    core::WatchFilter filter;
+    if (auto problem = parse_filter_names(call, "prefix", filter.prefixes))
+        return *std::move(problem);
+    if (auto problem = parse_filter_names(call, "key", filter.keys)) return *std::move(problem);
+    if (auto problem = parse_filter_names(call, "locks", filter.locks)) return *std::move(problem);
+    if (auto problem = parse_filter_names(call, "lock", filter.lock_names))
+        return *std::move(problem);
+    const auto members = call.parameters.flag("members");
+    if (!members) return members.error();
+    filter.members = *members;
+    filter.tidy();
+    return filter;
+}
+
+}  // namespace gavel::api

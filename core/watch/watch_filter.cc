@@ -1,0 +1,63 @@
+#include "core/watch/watch_filter.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+#include <variant>
+
+namespace gavel::core {
+namespace {
+
+bool any_prefix(const std::vector<std::string>& prefixes, std::string_view name) {
+    const auto behind = std::upper_bound(prefixes.begin(), prefixes.end(), name);
+    return behind != prefixes.begin() && name.starts_with(*std::prev(behind));
+}
+
+// What a prefix covers stands right behind it.
+void keep_shortest(std::vector<std::string>& prefixes) {
+    std::sort(prefixes.begin(), prefixes.end());
+    std::vector<std::string> kept;
+    for (std::string& prefix : prefixes) {
+        if (kept.empty() || !prefix.starts_with(kept.back())) kept.push_back(std::move(prefix));
+    }
+    prefixes = std::move(kept);
+}
+
+void tidy_names(std::vector<std::string>& prefixes, std::vector<std::string>& names) {
+    keep_shortest(prefixes);
+    std::erase_if(names, [&](const std::string& name) { return any_prefix(prefixes, name); });
+    std::sort(names.begin(), names.end());
+    names.erase(std::unique(names.begin(), names.end()), names.end());
+}
+
+}  // namespace
+
+Subject subject_of(const statemachine::EventBody& body) {
+    using namespace statemachine;  // NOLINT(google-build-using-namespace)
+    using Kind = Subject::Kind;
+    if (const auto* put = std::get_if<KeyPutEvent>(&body)) return {Kind::key, put->value->key};
+    if (const auto* deleted = std::get_if<KeyDeletedEvent>(&body)) {
+        return {Kind::key, deleted->key};
+    }
+    if (const auto* lock = std::get_if<LockEvent>(&body)) return {Kind::lock, lock->lock};
+    return {Kind::member, {}};
+}
+
+void WatchFilter::tidy() {
+    tidy_names(prefixes, keys);
+    tidy_names(locks, lock_names);
+}
+
+bool WatchFilter::matches_lock(std::string_view name) const {
+    return any_prefix(locks, name) ||
+           std::binary_search(lock_names.begin(), lock_names.end(), name);
+}
+
+bool WatchFilter::matches(const statemachine::EventBody& body) const {
+    const auto [kind, name] = subject_of(body);
+    if (kind == Subject::Kind::member) return members;
+    if (kind == Subject::Kind::lock) return matches_lock(name);
+    return any_prefix(prefixes, name) || std::binary_search(keys.begin(), keys.end(), name);
+}
+
+}  // namespace gavel::core

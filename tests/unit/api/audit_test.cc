@@ -1,0 +1,20 @@
+#include "api/access/audit.h"
+
+#include <gtest/gtest.h>
+
+namespace gavel::api {
+namespace {
+
+TEST(AuditSubject, ShowsAChangeOfAllKeysInsteadOfSingleKeys) {
+    using statemachine::Need;
+    using statemachine::Realm;
+    namespace verb = statemachine::verb;
+    const Need harmless{Need::Kind::name, Realm::config, verb::write, "a"};
+
+    EXPECT_EQ(audit_subject_of({harmless, {Need::Kind::prefix, Realm::config, verb::write}}),
+              "all keys");
+    EXPECT_EQ(audit_subject_of({harmless, {Need::Kind::prefix, Realm::config, verb::read}}), "a");
+}
+
+}  // namespace
+}  // namespace gavel::api
