@@ -1,4 +1,4 @@
-#include "statemachine/deduplication/repeats.h"
+#include "statemachine/client_response.h"
 
 #include <gmock/gmock.h>
 

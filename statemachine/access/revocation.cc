@@ -1,4 +1,4 @@
-#include "statemachine/access/outlaws.h"
+#include "statemachine/access/revocation.h"
 
 #include <algorithm>
 #include <optional>

@@ -1,4 +1,4 @@
-#include "base/words.h"
+#include "base/text_format.h"
 
 #include <array>
 #include <sstream>

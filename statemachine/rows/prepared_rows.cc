@@ -1,4 +1,4 @@
-#include "statemachine/rows/ready_rows.h"
+#include "statemachine/rows/prepared_rows.h"
 
 #include "statemachine/rows/row_hash.h"
 #include "statemachine/rows/rows.h"

@@ -1,10 +1,10 @@
-#include "statemachine/access/judge.h"
+#include "statemachine/access/authoriser.h"
 
 #include <algorithm>
 #include <variant>
 
-#include "statemachine/access/needs.h"
-#include "statemachine/access/outlaws.h"
+#include "statemachine/access/required_permissions.h"
+#include "statemachine/access/revocation.h"
 
 namespace gavel::statemachine {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "statemachine/access/book.h"
+#include "statemachine/access/access_state.h"
 #include "statemachine/commands.h"
 #include "statemachine/keys/keys.h"
 #include "statemachine/levels.h"

@@ -1,4 +1,4 @@
-#include "statemachine/access/draft_book.h"
+#include "statemachine/access/access_draft.h"
 
 #include <algorithm>
 #include <memory>

@@ -3,7 +3,7 @@
 #include <string_view>
 #include <vector>
 
-#include "statemachine/access/book.h"
+#include "statemachine/access/access_state.h"
 #include "statemachine/rows/rows.h"
 
 namespace gavel::statemachine {

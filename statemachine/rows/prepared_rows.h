@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "statemachine/keys/kept_key.h"
+#include "statemachine/keys/packed_key.h"
 #include "statemachine/keys/key_view.h"
 #include "statemachine/state.h"
 

@@ -1,4 +1,4 @@
-#include "base/joined.h"
+#include "base/str_append.h"
 
 #include <gtest/gtest.h>
 

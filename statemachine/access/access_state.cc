@@ -1,4 +1,4 @@
-#include "statemachine/access/book.h"
+#include "statemachine/access/access_state.h"
 
 #include <memory>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "statemachine/rows/ready_rows.h"
+#include "statemachine/rows/prepared_rows.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "base/complete.h"
+#include "base/exhaustive.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "paxos/disk_speed.h"
+#include "paxos/slow_disk_timeouts.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "statemachine/consul/trial.h"
+#include "statemachine/consul/dry_run.h"
 
 #include <algorithm>
 

@@ -1,9 +1,9 @@
-#include "statemachine/access/needs.h"
+#include "statemachine/access/required_permissions.h"
 
 #include <utility>
 #include <variant>
 
-#include "base/complete.h"
+#include "base/exhaustive.h"
 
 namespace gavel::statemachine {
 namespace {

@@ -1,4 +1,4 @@
-#include "statemachine/keys/kept_key.h"
+#include "statemachine/keys/packed_key.h"
 
 #include <algorithm>
 #include <new>

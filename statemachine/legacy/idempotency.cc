@@ -1,10 +1,10 @@
-#include "statemachine/deduplication/idempotency.h"
+#include "statemachine/legacy/idempotency.h"
 
 #include <algorithm>
 #include <utility>
 #include <variant>
 
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "base/invariant.h"
 
 namespace gavel::statemachine {
