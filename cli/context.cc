@@ -2,8 +2,8 @@
 
 #include <ostream>
 
-#include "cli/exit_code.h"
 #include "cli/common/text.h"
+#include "cli/exit_code.h"
 #include "tls/token.h"
 
 namespace gavel::cli {

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "cli/client/endpoint.h"
-#include "cli/exit_code.h"
 #include "cli/client/failure.h"
 #include "cli/client/target.h"
 #include "cli/common/tone.h"
+#include "cli/exit_code.h"
 
 namespace gavel::cli {
 

@@ -14,7 +14,7 @@
 
 int main(int count, char** arguments) {
     using gavel::cli::Surroundings;
-    gavel::take_standard_descriptors();
+    gavel::reserve_standard_descriptors();
     const auto of = [](const char* name) {
         const char* value = ::getenv(name);
         return std::string(value == nullptr ? "" : value);

@@ -337,8 +337,9 @@ private:
     HttpFailure fail(error_code error, const std::string& step) {
         const tls::Session* session = stream_->session();
         const bool in_handshake = !connected_to_;
-        const bool is_refused = session != nullptr && (in_handshake ? !session->trouble().empty()
-                                                                    : session->was_refused());
+        const bool is_refused =
+            session != nullptr &&
+            (in_handshake ? !session->failure_reason().empty() : session->was_refused());
         const std::string why =
             error == beast::error::timeout ? "timed out" : stream_->describe(error);
         const std::string cause =

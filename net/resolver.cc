@@ -54,7 +54,7 @@ int resolve(const std::string& host, std::vector<Address>& found) {
 }
 
 void run_lookup(const std::string& host) {
-    name_thread("lookup");
+    set_thread_name("lookup");
     std::vector<Address> found;
     const int error = resolve(host, found);
     const std::lock_guard lock(dns_cache().mutex);

@@ -5,8 +5,8 @@
 
 #include "base/hex.h"
 #include "cli/client/api_call.h"
-#include "cli/exit_code.h"
 #include "cli/common/text.h"
+#include "cli/exit_code.h"
 
 namespace gavel::cli {
 
@@ -14,7 +14,8 @@ std::string access_target(const std::string& table, const std::string& name, boo
     return "/v1/access/" + table + '/' + percent_encode(name) + (now ? "?now=true" : "");
 }
 
-int print_change(const Context& context, const nlohmann::json& response, const std::string& done) {
+int print_access_change(const Context& context, const nlohmann::json& response,
+                        const std::string& done) {
     if (context.format == Format::json || context.format == Format::jsonl) {
         print_json(context, response);
     } else if (context.format == Format::value) {
@@ -31,7 +32,8 @@ int print_change(const Context& context, const nlohmann::json& response, const s
 int send_change(const Context& context, const Call& call, const std::string& done) {
     Client client(context.endpoints);
     const auto response = call_json(client, call);
-    return response ? print_change(context, *response, done) : context.fail(response.error());
+    return response ? print_access_change(context, *response, done)
+                    : context.fail(response.error());
 }
 
 int list_table(const Context& context, const std::string& target, const std::string& member,

@@ -16,7 +16,8 @@ std::string access_target(const std::string& table, const std::string& name, boo
 
 // Prints the response to a change in the requested format. In table format, the line starts with
 // `done`.
-int print_change(const Context& context, const nlohmann::json& response, const std::string& done);
+int print_access_change(const Context& context, const nlohmann::json& response,
+                        const std::string& done);
 int send_change(const Context& context, const Call& call, const std::string& done);
 int list_table(const Context& context, const std::string& target, const std::string& member,
                const std::vector<Column>& columns, const std::string& name);

@@ -9,11 +9,11 @@
 #include "base/hex.h"
 #include "cli/access/access_call.h"
 #include "cli/client/api_call.h"
-#include "cli/commands.h"
 #include "cli/client/credentials.h"
+#include "cli/commands.h"
+#include "cli/common/text.h"
 #include "cli/exit_code.h"
 #include "cli/survey/survey.h"
-#include "cli/common/text.h"
 
 namespace gavel::cli {
 namespace {
@@ -24,8 +24,8 @@ int enable_access(const Context& context) {
         call_json(client, {.method = "POST", .target = "/v1/access/enable", .needs_key = true});
     if (!response) return context.fail(response.error());
     const bool changed = response->value("changed", false);
-    print_change(context, *response,
-                changed ? "access control enabled" : "access control is already enabled");
+    print_access_change(context, *response,
+                        changed ? "access control enabled" : "access control is already enabled");
     if (changed && context.format == Format::table) {
         context.say(
             "anonymous access is still unrestricted; give each client an identity, then run: gavel "
@@ -42,7 +42,7 @@ void add_anonymous_callers(const Context& context, nlohmann::json& status) {
     const bool is_socket_only =
         text_of(status, "proof") == "socket" && !(credentials && credentials->has_certificate());
     const Survey survey = is_socket_only ? take_survey_of(context.endpoints, timeout)
-                                       : take_survey(context.endpoints, timeout);
+                                         : take_survey(context.endpoints, timeout);
     const Asked* best = survey.best();
     if (best == nullptr) return;
     std::set<std::string> addresses;
@@ -87,8 +87,8 @@ int access_status(const Context& context) {
          text_of(*status, "identity") + (proof == "none" ? "" : ", authenticated by " + proof));
     const std::string policies = joined_texts(*status, "policies");
     line("policies        ", status->value("operator", false) ? "administrator"
-                             : policies.empty()             ? "none"
-                                                            : policies);
+                             : policies.empty()               ? "none"
+                                                              : policies);
     if (!status->contains("anonymous_addresses")) return exit_success;
     const std::string addresses = joined_texts(*status, "anonymous_addresses");
     const std::string missing = joined_texts(*status, "members_not_asked");
@@ -107,14 +107,13 @@ struct PermissionQuery {
 };
 
 int explain_permission(const Context& context, const PermissionQuery& query) {
-    const bool is_lock =
-        query.is_lock || query.verb == "acquire" || query.verb == "break";
+    const bool is_lock = query.is_lock || query.verb == "acquire" || query.verb == "break";
     const std::string realm = query.is_members ? "members" : is_lock ? "locks" : "config";
     Client client(context.endpoints);
-    const auto response = call_json(
-        client, {.target = "/v1/access/can?identity=" + percent_encode(query.identity) +
-                           "&verb=" + percent_encode(query.verb) + "&realm=" + realm +
-                           "&name=" + percent_encode(query.name)});
+    const auto response =
+        call_json(client, {.target = "/v1/access/can?identity=" + percent_encode(query.identity) +
+                                     "&verb=" + percent_encode(query.verb) + "&realm=" + realm +
+                                     "&name=" + percent_encode(query.name)});
     if (!response) return context.fail(response.error());
     const bool is_allowed = response->value("allowed", false);
     if (context.format == Format::value) {
@@ -124,7 +123,8 @@ int explain_permission(const Context& context, const PermissionQuery& query) {
     } else if (is_allowed) {
         const std::string rule =
             response->contains("rule") ? rule_text(response->at("rule")) : "operator";
-        context.out << printable("yes: policy " + text_of(*response, "policy") + ", " + rule) << '\n';
+        context.out << printable("yes: policy " + text_of(*response, "policy") + ", " + rule)
+                    << '\n';
     } else {
         context.out << printable("no: " + text_of(*response, "detail")) << '\n';
     }
@@ -159,8 +159,8 @@ void add_access_commands(CLI::App& app, Action& action) {
             {"read", "write", "acquire", "break", "quota", "schema", "history", "backup"}));
     can->add_option("NAME", query->name,
                     "Key or lock name, or a prefix that ends with '/' (default: all)");
-    auto* lock = can->add_flag("--of-lock", query->is_lock,
-                               "Check read access to a lock instead of a key");
+    auto* lock =
+        can->add_flag("--of-lock", query->is_lock, "Check read access to a lock instead of a key");
     can->add_flag("--of-members", query->is_members,
                   "Check read or write access to the cluster membership")
         ->excludes(lock);

@@ -86,7 +86,7 @@ int set_identity(const Context& context, const IdentityOptions& options) {
                                   existing ? '"' + text_of(*existing, "revision") + '"' : "*");
         const auto response = call_json(client, call);
         if (response)
-            return print_change(
+            return print_access_change(
                 context, *response,
                 (existing ? "updated identity " : "created identity ") + options.name);
         if (response.error().code != "precondition-failed" || tries_left == 0)

@@ -12,12 +12,12 @@
 #include <ostream>
 
 #include "cli/client/api_call.h"
-#include "cli/files/atomic_file.h"
-#include "cli/commands.h"
-#include "cli/exit_code.h"
 #include "cli/client/named_clusters.h"
-#include "cli/output/render.h"
+#include "cli/commands.h"
 #include "cli/common/text.h"
+#include "cli/exit_code.h"
+#include "cli/files/atomic_file.h"
+#include "cli/output/render.h"
 #include "tls/token.h"
 
 namespace gavel::cli {

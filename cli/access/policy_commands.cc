@@ -3,9 +3,9 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/access/access_call.h"
+#include "cli/arguments/options.h"
 #include "cli/client/api_call.h"
 #include "cli/commands.h"
-#include "cli/arguments/options.h"
 #include "cli/files/saved_json.h"
 
 namespace gavel::cli {

@@ -8,13 +8,13 @@
 
 #include "base/hex.h"
 #include "cli/access/access_call.h"
+#include "cli/arguments/options.h"
 #include "cli/client/api_call.h"
-#include "cli/files/atomic_file.h"
 #include "cli/commands.h"
 #include "cli/common/duration.h"
-#include "cli/exit_code.h"
-#include "cli/arguments/options.h"
 #include "cli/common/text.h"
+#include "cli/exit_code.h"
+#include "cli/files/atomic_file.h"
 #include "tls/token.h"
 
 namespace gavel::cli {
@@ -51,7 +51,7 @@ Result<nlohmann::json, Failure> request_token(const Context& context, Client& cl
 }
 
 int create_and_print_token(const Context& context, const std::string& target,
-                        const nlohmann::json& body, const std::string& path) {
+                           const nlohmann::json& body, const std::string& path) {
     if (const auto failure = check_utf8(body)) return context.fail(*failure);
     // The file is opened first, so that no token is created that cannot be saved.
     std::optional<AtomicFile> file;
@@ -94,11 +94,11 @@ int create_token(const Context& context, const TokenOptions& options) {
 }
 
 int list_tokens(const Context& context, const std::string& identity) {
-    const Column identity_column{"IDENTITY", [](const nlohmann::json& token) {
-                           return token.contains("invites")
-                                      ? "(join token for " + text_of(token, "invites") + ')'
-                                      : text_of(token, "identity");
-                       }};
+    const Column identity_column{
+        "IDENTITY", [](const nlohmann::json& token) {
+            return token.contains("invites") ? "(join token for " + text_of(token, "invites") + ')'
+                                             : text_of(token, "identity");
+        }};
     const auto or_never = [](const char* heading, const char* member) {
         return Column{heading, [member](const nlohmann::json& token) {
                           return token.contains(member) ? text_of(token, member) : "never";
@@ -172,8 +172,8 @@ void add_invite_command(CLI::App& members, Action& action) {
     add_token_file(*command, *options);
     command->callback([&action, options] {
         action = [options](Context& context) {
-            return create_and_print_token(context, "/v1/access/invitations", {{"name", options->name}},
-                                       options->file);
+            return create_and_print_token(context, "/v1/access/invitations",
+                                          {{"name", options->name}}, options->file);
         };
     });
 }

@@ -107,7 +107,7 @@ CommandWords split_words_at(Words words, std::size_t end_of_own, std::size_t beg
 
 // `from` is the index of the first word after the command's name.
 Result<CommandWords, Complaint> split_child_command(const CLI::App& command, Words words,
-                                              std::size_t from) {
+                                                    std::size_t from) {
     const std::string& name = command.get_name();
     const bool is_top_level = command.get_parent()->get_parent() == nullptr;
     if (!is_top_level || (name != "lock" && name != "restart" && name != "watch"))

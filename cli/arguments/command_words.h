@@ -16,7 +16,7 @@ namespace gavel::cli {
 struct CommandWords {
     std::vector<std::string> own{};
     std::vector<std::string> command{};  // A child process runs this command.
-    bool empty_command = false;  // The separator was given, but nothing follows it.
+    bool empty_command = false;          // The separator was given, but nothing follows it.
     // The line names only a group of commands, so `own` requests the group's help.
     bool is_incomplete = false;
     // The command is `restore`, which only prints instructions. `is_incomplete` is then set unless

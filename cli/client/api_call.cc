@@ -9,7 +9,6 @@
 #include "base/utf8.h"
 #include "cli/client/endpoint.h"
 #include "cli/common/json.h"
-#include "cli/output/render.h"
 
 namespace gavel::cli {
 

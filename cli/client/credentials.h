@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "base/result.h"
-#include "cli/common/complaint.h"
 #include "cli/client/endpoint.h"
 #include "cli/client/token_file.h"
+#include "cli/common/complaint.h"
 #include "net/http_client.h"
 
 namespace gavel::cli {

@@ -12,8 +12,8 @@ namespace fs = std::filesystem;
 
 struct DirectoryTrust {
     bool has_trusted_owner{};  // Root or the caller owns it.
-    bool is_owner_only{};  // Only its owner can write to it.
-    bool is_sticky{};  // No user can replace another user's entry.
+    bool is_owner_only{};      // Only its owner can write to it.
+    bool is_sticky{};          // No user can replace another user's entry.
 };
 
 // All three flags are false if the path is missing or is not a directory.
@@ -29,7 +29,9 @@ DirectoryTrust inspect_directory(const fs::path& path) {
 // it.
 bool is_trusted_directory(const fs::path& folder) {
     const DirectoryTrust last = inspect_directory(folder);
-    if (!last.is_owner_only || !(last.has_trusted_owner || inspect_directory(folder.parent_path()).is_owner_only)) return false;
+    if (!last.is_owner_only ||
+        !(last.has_trusted_owner || inspect_directory(folder.parent_path()).is_owner_only))
+        return false;
     for (fs::path above = folder; above != above.root_path();) {
         above = above.parent_path();
         const DirectoryTrust each = inspect_directory(above);

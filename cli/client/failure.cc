@@ -3,8 +3,8 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/common/json.h"
-#include "cli/exit_code.h"
 #include "cli/common/text.h"
+#include "cli/exit_code.h"
 
 namespace gavel::cli {
 

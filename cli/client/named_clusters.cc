@@ -9,9 +9,9 @@
 #include <string_view>
 #include <utility>
 
+#include "cli/common/text.h"
 #include "cli/files/atomic_file.h"
 #include "cli/files/input.h"
-#include "cli/common/text.h"
 #include "tls/pem.h"
 #include "tls/text_encoding.h"
 #include "tls/token.h"
@@ -206,9 +206,10 @@ Result<NamedClusters, Complaint> read_named_clusters(const std::string& file,
     const fs::path folder = fs::path(file).parent_path();
     const bool has_folder = fs::exists(fs::symlink_status(folder, ignored));
     if (!fs::exists(fs::symlink_status(file, missing_reason))) {
-        const bool is_missing =
-            missing_reason == std::errc::no_such_file_or_directory && fs::is_directory(folder, ignored);
-        if (!has_folder || is_missing) return NamedClusters{.missing_reason = missing_reason.message()};
+        const bool is_missing = missing_reason == std::errc::no_such_file_or_directory &&
+                                fs::is_directory(folder, ignored);
+        if (!has_folder || is_missing)
+            return NamedClusters{.missing_reason = missing_reason.message()};
         return Complaint{"cannot read " + file + ": " + missing_reason.message()};
     }
     if (!fs::is_regular_file(file, ignored)) return Complaint{file + " is not a regular file"};

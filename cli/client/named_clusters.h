@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "base/result.h"
-#include "cli/common/complaint.h"
 #include "cli/client/credentials.h"
+#include "cli/common/complaint.h"
 
 namespace gavel::cli {
 
@@ -20,7 +20,7 @@ struct NamedCluster {
 // Holds the contents of config.toml. docs/cli.md describes the format.
 struct NamedClusters {
     std::map<std::string, NamedCluster> by_name{};
-    std::string default_name{};  // This is a key of `by_name`, or empty.
+    std::string default_name{};    // This is a key of `by_name`, or empty.
     std::string missing_reason{};  // This says why the file is missing, and is empty if it exists.
 };
 

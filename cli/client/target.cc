@@ -1,7 +1,7 @@
 #include "cli/client/target.h"
 
-#include "cli/client/named_clusters.h"
 #include "cli/client/default_socket.h"
+#include "cli/client/named_clusters.h"
 #include "cli/common/text.h"
 
 namespace gavel::cli {
@@ -10,19 +10,21 @@ namespace {
 using DestinationResult = Result<Destination, Complaint>;
 
 DestinationResult destination_at(const std::vector<std::string>& texts, const TlsFiles& files,
-                     const std::string& cluster = {}) {
+                                 const std::string& cluster = {}) {
     const auto endpoints = choose_endpoints(texts, {}, files);
     if (!endpoints) return endpoints.error();
     return Destination{*endpoints, cluster};
 }
 
-Complaint no_such_cluster(const std::string& name, const NamedClusters& all, const SearchPaths& places) {
+Complaint no_such_cluster(const std::string& name, const NamedClusters& all,
+                          const SearchPaths& places) {
     if (places.clusters_file.empty()) {
         return {
             "HOME or XDG_CONFIG_HOME must be set to find gavel/config.toml, which defines named "
             "clusters"};
     }
-    if (!all.missing_reason.empty()) return {"cannot read " + places.clusters_file + ": " + all.missing_reason};
+    if (!all.missing_reason.empty())
+        return {"cannot read " + places.clusters_file + ": " + all.missing_reason};
     std::string names;
     for (const auto& each : all.by_name) names += (names.empty() ? "" : ", ") + each.first;
     return {"cluster '" + shorten(name, 64) + "' is not defined in " + places.clusters_file +
@@ -45,7 +47,8 @@ SearchPaths search_paths_of(const std::string& home, const std::string& config_h
     return places;
 }
 
-DestinationResult find_destination(const Target& flags, const Target& variables, const SearchPaths& places) {
+DestinationResult find_destination(const Target& flags, const Target& variables,
+                                   const SearchPaths& places) {
     const bool flags_decide = !flags.endpoints.empty() || !flags.cluster.empty();
     const Target& given = flags_decide ? flags : variables;
     if (!flags_decide && !given.endpoints.empty() && !given.cluster.empty()) {

@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "base/result.h"
-#include "cli/common/complaint.h"
 #include "cli/client/credentials.h"
+#include "cli/common/complaint.h"
 
 // These functions choose the cluster to connect to. docs/cli.md gives the order of precedence.
 namespace gavel::cli {

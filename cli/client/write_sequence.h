@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
-#include "cli/common/boot_clock.h"
 #include "cli/client/failure.h"
+#include "cli/common/boot_clock.h"
 #include "cli/common/text.h"
 
 namespace gavel::cli {

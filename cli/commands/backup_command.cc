@@ -10,16 +10,16 @@
 
 #include "base/framed_file.h"
 #include "base/hex.h"
-#include "cli/files/atomic_file.h"
-#include "cli/commands/backup_directory.h"
-#include "cli/client/client.h"
-#include "cli/commands.h"
-#include "cli/exit_code.h"
 #include "cli/arguments/help.h"
 #include "cli/arguments/options.h"
+#include "cli/client/client.h"
+#include "cli/commands.h"
+#include "cli/commands/backup_directory.h"
+#include "cli/common/text.h"
+#include "cli/exit_code.h"
+#include "cli/files/atomic_file.h"
 #include "cli/output/render.h"
 #include "cli/process/signals.h"
-#include "cli/common/text.h"
 
 namespace gavel::cli {
 

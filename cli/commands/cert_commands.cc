@@ -7,21 +7,21 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
-#include "cli/commands/cert_directory.h"
-#include "cli/commands.h"
-#include "cli/exit_code.h"
 #include "cli/arguments/options.h"
-#include "cli/files/pem_file.h"
-#include "cli/output/render.h"
+#include "cli/commands.h"
+#include "cli/commands/cert_directory.h"
 #include "cli/common/rfc3339.h"
 #include "cli/common/text.h"
+#include "cli/exit_code.h"
+#include "cli/files/pem_file.h"
+#include "cli/output/render.h"
 
 namespace gavel::cli {
 namespace {
 
 constexpr std::uint64_t cert_days_max = 36'500;
 constexpr std::size_t cert_hosts_max = 100;
-constexpr std::size_t cert_name_bytes_max = 63;  // A member's name has the same limit.
+constexpr std::size_t cert_name_bytes_max = 63;    // A member's name has the same limit.
 constexpr std::size_t cert_cell_columns_max = 64;  // The widest cell pads every row.
 // Backdating lets a machine whose clock is behind accept a new certificate at once.
 constexpr std::chrono::hours cert_backdating{1};

@@ -11,10 +11,10 @@
 #include <optional>
 #include <utility>
 
-#include "cli/files/atomic_file.h"
-#include "cli/files/pem_file.h"
 #include "cli/common/rfc3339.h"
 #include "cli/common/text.h"
+#include "cli/files/atomic_file.h"
+#include "cli/files/pem_file.h"
 
 namespace gavel::cli {
 namespace {
@@ -161,7 +161,7 @@ Result<tls::Key, Complaint> key_for(const CertFiles& files, bool renew) {
 }  // namespace
 
 Result<std::vector<IssuedCert>, Complaint> make_authorities(const std::filesystem::path& folder,
-                                                          tls::Validity validity) {
+                                                            tls::Validity validity) {
     if (auto complaint = make_private_folder(folder)) return *complaint;
     const DirectoryLock directory_lock(folder);
     // During a rotation, old and new CAs are in one bundle, and operators must be able to tell them
@@ -175,7 +175,8 @@ Result<std::vector<IssuedCert>, Complaint> make_authorities(const std::filesyste
             if (path_exists(file))
                 return Complaint{file + " already exists; use a different --dir for new CAs"};
         }
-        const auto authority = tls::Authority::create("Gavel " + cert_role_name(role) + suffix, validity);
+        const auto authority =
+            tls::Authority::create("Gavel " + cert_role_name(role) + suffix, validity);
         texts.push_back({files.key, authority.key.pem()});
         texts.push_back({files.certificate, authority.certificate.pem()});
         issued.push_back({authority.certificate, files.certificate, files.key});
@@ -184,8 +185,8 @@ Result<std::vector<IssuedCert>, Complaint> make_authorities(const std::filesyste
     return issued;
 }
 
-Result<IssuedCert, Complaint> make_certificate(const std::filesystem::path& folder, CertRequest request,
-                                             tls::Date now) {
+Result<IssuedCert, Complaint> make_certificate(const std::filesystem::path& folder,
+                                               CertRequest request, tls::Date now) {
     const DirectoryLock directory_lock(folder);
     const CertFiles ca_files = files_of_authority(folder, request.role);
     const auto authority = load_authority(ca_files, now);

@@ -29,10 +29,10 @@ struct IssuedCert {
 // Creates both CAs in `folder`. No key in that directory is ever replaced, and commands that use
 // the same directory run one at a time.
 Result<std::vector<IssuedCert>, Complaint> make_authorities(const std::filesystem::path& folder,
-                                                          tls::Validity validity);
+                                                            tls::Validity validity);
 // The certificate expires no later than its CA. A renewal keeps the key, so that only one file
 // changes and no reader finds a certificate with the wrong key.
-Result<IssuedCert, Complaint> make_certificate(const std::filesystem::path& folder, CertRequest request,
-                                             tls::Date now);
+Result<IssuedCert, Complaint> make_certificate(const std::filesystem::path& folder,
+                                               CertRequest request, tls::Date now);
 
 }  // namespace gavel::cli

@@ -10,17 +10,17 @@
 #include <ostream>
 
 #include "base/hex.h"
-#include "cli/client/client.h"
-#include "cli/commands.h"
 #include "cli/arguments/completion.h"
 #include "cli/arguments/completion_scripts.h"
-#include "cli/client/endpoint.h"
-#include "cli/exit_code.h"
-#include "cli/common/json.h"
-#include "cli/client/named_clusters.h"
 #include "cli/arguments/options.h"
-#include "cli/output/render.h"
+#include "cli/client/client.h"
+#include "cli/client/endpoint.h"
+#include "cli/client/named_clusters.h"
+#include "cli/commands.h"
+#include "cli/common/json.h"
 #include "cli/common/text.h"
+#include "cli/exit_code.h"
+#include "cli/output/render.h"
 
 namespace gavel::cli {
 

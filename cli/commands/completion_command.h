@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
-#include "cli/app.h"
 #include "cli/arguments/command_tree.h"
+#include "cli/surroundings.h"
 
 namespace gavel::cli {
 

@@ -6,19 +6,19 @@
 #include <utility>
 
 #include "base/hex.h"
-#include "cli/client/api_call.h"
 #include "cli/arguments/author.h"
-#include "cli/commands.h"
-#include "cli/common/complaint.h"
-#include "cli/common/content_type.h"
-#include "cli/exit_code.h"
-#include "cli/commands/guard.h"
 #include "cli/arguments/hints.h"
-#include "cli/files/input.h"
-#include "cli/common/consul_names.h"
 #include "cli/arguments/options.h"
-#include "cli/output/render.h"
+#include "cli/client/api_call.h"
+#include "cli/commands.h"
+#include "cli/commands/guard.h"
+#include "cli/common/complaint.h"
+#include "cli/common/consul_names.h"
+#include "cli/common/content_type.h"
 #include "cli/common/text.h"
+#include "cli/exit_code.h"
+#include "cli/files/input.h"
+#include "cli/output/render.h"
 
 namespace gavel::cli {
 
@@ -255,7 +255,8 @@ private:
             const auto page = call_json(client_, {.target = target});
             if (!page) return page.error();
             for (const auto& item : page->value("items", nlohmann::json::array())) {
-                if (!is_consul_only_name(text_of(item, "key"))) names.push_back(text_of(item, "key"));
+                if (!is_consul_only_name(text_of(item, "key")))
+                    names.push_back(text_of(item, "key"));
             }
             const std::string cursor = text_of(*page, "next_cursor");
             if (!names.empty() || cursor.empty()) return names;

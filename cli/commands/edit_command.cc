@@ -10,18 +10,18 @@
 #include <ostream>
 
 #include "base/hex.h"
-#include "cli/client/api_call.h"
 #include "cli/arguments/author.h"
-#include "cli/process/child.h"
+#include "cli/client/api_call.h"
 #include "cli/commands.h"
 #include "cli/common/content_type.h"
-#include "cli/files/edited_file.h"
-#include "cli/exit_code.h"
-#include "cli/output/render.h"
-#include "cli/files/saved_json.h"
-#include "cli/process/signals.h"
-#include "cli/lock/supervisor.h"
 #include "cli/common/text.h"
+#include "cli/exit_code.h"
+#include "cli/files/edited_file.h"
+#include "cli/files/saved_json.h"
+#include "cli/lock/supervisor.h"
+#include "cli/output/render.h"
+#include "cli/process/child.h"
+#include "cli/process/signals.h"
 #include "tls/text_encoding.h"
 
 namespace gavel::cli {

@@ -4,9 +4,9 @@
 #include <algorithm>
 
 #include "base/hex.h"
+#include "cli/arguments/options.h"
 #include "cli/client/endpoint.h"
 #include "cli/exit_code.h"
-#include "cli/arguments/options.h"
 
 namespace gavel::cli {
 

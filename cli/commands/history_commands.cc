@@ -7,17 +7,17 @@
 
 #include "base/hex.h"
 #include "cli/access/access_call.h"
-#include "cli/client/api_call.h"
 #include "cli/arguments/author.h"
-#include "cli/commands.h"
-#include "cli/common/content_type.h"
-#include "cli/exit_code.h"
-#include "cli/commands/guard.h"
 #include "cli/arguments/hints.h"
-#include "cli/common/json.h"
 #include "cli/arguments/options.h"
-#include "cli/output/render.h"
+#include "cli/client/api_call.h"
+#include "cli/commands.h"
+#include "cli/commands/guard.h"
+#include "cli/common/content_type.h"
+#include "cli/common/json.h"
 #include "cli/common/text.h"
+#include "cli/exit_code.h"
+#include "cli/output/render.h"
 #include "cli/output/text_diff.h"
 
 namespace gavel::cli {
@@ -54,8 +54,9 @@ int erase_history(const Context& context, const std::string& key) {
     const auto answer =
         call_json(client, {.method = "DELETE", .target = history_target(key), .needs_key = true});
     if (!answer) return context.fail(answer.error());
-    return print_change(context, *answer,
-                       "erased the old values of " + key + " (" + text_of(*answer, "erased") + ')');
+    return print_access_change(
+        context, *answer,
+        "erased the old values of " + key + " (" + text_of(*answer, "erased") + ')');
 }
 
 struct DiffOptions {

@@ -5,14 +5,14 @@
 #include <ostream>
 
 #include "base/hex.h"
-#include "cli/client/api_call.h"
 #include "cli/arguments/author.h"
+#include "cli/arguments/options.h"
+#include "cli/client/api_call.h"
 #include "cli/commands.h"
+#include "cli/common/text.h"
 #include "cli/exit_code.h"
 #include "cli/output/holders.h"
-#include "cli/arguments/options.h"
 #include "cli/output/render.h"
-#include "cli/common/text.h"
 
 namespace gavel::cli {
 

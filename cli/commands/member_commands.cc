@@ -8,15 +8,15 @@
 
 #include "base/address.h"
 #include "base/hex.h"
-#include "cli/client/api_call.h"
 #include "cli/arguments/author.h"
-#include "cli/commands.h"
-#include "cli/client/endpoint.h"
-#include "cli/exit_code.h"
 #include "cli/arguments/hints.h"
 #include "cli/arguments/options.h"
-#include "cli/output/render.h"
+#include "cli/client/api_call.h"
+#include "cli/client/endpoint.h"
+#include "cli/commands.h"
 #include "cli/common/text.h"
+#include "cli/exit_code.h"
+#include "cli/output/render.h"
 
 namespace gavel::cli {
 

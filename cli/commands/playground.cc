@@ -19,10 +19,10 @@
 #include <vector>
 
 #include "cli/client/api_call.h"
-#include "cli/process/child.h"
-#include "cli/exit_code.h"
 #include "cli/common/json.h"
+#include "cli/exit_code.h"
 #include "cli/output/render.h"
+#include "cli/process/child.h"
 #include "cli/process/signals.h"
 
 namespace gavel::cli {

@@ -2,8 +2,8 @@
 #include <memory>
 
 #include "cli/commands.h"
-#include "cli/exit_code.h"
 #include "cli/commands/playground.h"
+#include "cli/exit_code.h"
 
 namespace gavel::cli {
 

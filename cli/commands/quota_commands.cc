@@ -7,10 +7,10 @@
 #include <ostream>
 
 #include "base/hex.h"
+#include "cli/arguments/options.h"
 #include "cli/client/api_call.h"
 #include "cli/commands.h"
 #include "cli/exit_code.h"
-#include "cli/arguments/options.h"
 #include "cli/output/render.h"
 
 namespace gavel::cli {

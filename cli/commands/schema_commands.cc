@@ -8,8 +8,8 @@
 #include "cli/commands.h"
 #include "cli/common/complaint.h"
 #include "cli/exit_code.h"
-#include "cli/output/render.h"
 #include "cli/files/saved_json.h"
+#include "cli/output/render.h"
 
 namespace gavel::cli {
 namespace {

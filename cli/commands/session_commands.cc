@@ -5,11 +5,11 @@
 #include <ostream>
 
 #include "base/hex.h"
+#include "cli/arguments/options.h"
 #include "cli/client/api_call.h"
 #include "cli/commands.h"
 #include "cli/common/duration.h"
 #include "cli/exit_code.h"
-#include "cli/arguments/options.h"
 #include "cli/output/render.h"
 
 namespace gavel::cli {

@@ -7,9 +7,9 @@
 
 #include "alarms/catalogue.h"
 #include "base/invariant.h"
+#include "cli/common/text.h"
 #include "cli/doctor/diagnosis.h"
 #include "cli/output/render.h"
-#include "cli/common/text.h"
 
 namespace gavel::cli {
 

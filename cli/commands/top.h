@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/survey/survey.h"
 #include "cli/common/tone.h"
+#include "cli/survey/survey.h"
 
 namespace gavel::cli {
 

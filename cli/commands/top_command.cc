@@ -11,12 +11,12 @@
 #include <optional>
 #include <ostream>
 
-#include "cli/commands.h"
-#include "cli/exit_code.h"
 #include "cli/arguments/options.h"
+#include "cli/commands.h"
+#include "cli/commands/top.h"
+#include "cli/exit_code.h"
 #include "cli/output/render.h"
 #include "cli/process/signals.h"
-#include "cli/commands/top.h"
 
 namespace gavel::cli {
 

@@ -2,14 +2,14 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
-#include "cli/client/api_call.h"
 #include "cli/arguments/author.h"
+#include "cli/client/api_call.h"
 #include "cli/commands.h"
-#include "cli/exit_code.h"
 #include "cli/commands/guard.h"
-#include "cli/output/render.h"
-#include "cli/files/saved_json.h"
 #include "cli/common/text.h"
+#include "cli/exit_code.h"
+#include "cli/files/saved_json.h"
+#include "cli/output/render.h"
 
 namespace gavel::cli {
 

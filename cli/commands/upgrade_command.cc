@@ -6,8 +6,8 @@
 
 #include "cli/client/api_call.h"
 #include "cli/commands.h"
-#include "cli/exit_code.h"
 #include "cli/common/json.h"
+#include "cli/exit_code.h"
 #include "cli/output/render.h"
 
 namespace gavel::cli {

@@ -9,14 +9,14 @@
 #include <set>
 
 #include "base/hex.h"
+#include "cli/arguments/options.h"
 #include "cli/client/client.h"
 #include "cli/commands.h"
-#include "cli/doctor/diagnosis.h"
 #include "cli/common/duration.h"
+#include "cli/common/json.h"
+#include "cli/doctor/diagnosis.h"
 #include "cli/exit_code.h"
 #include "cli/output/holders.h"
-#include "cli/common/json.h"
-#include "cli/arguments/options.h"
 #include "cli/output/render.h"
 
 namespace gavel::cli {
@@ -75,9 +75,11 @@ public:
         for (std::size_t tries = 0; tries < context_.endpoints.size(); ++tries) {
             auto response = client_.attempt({.target = target, .attempt_limit = limit()});
             if (response || !response.error().retryable) return response;
-            const bool is_from_member = response.error().status != 0 && !response.error().is_foreign;
+            const bool is_from_member =
+                response.error().status != 0 && !response.error().is_foreign;
             if (!worst || is_from_member) worst = response.error();
-            do_all_mismatch = do_all_mismatch && response.error().mismatch != Failure::Mismatch::none;
+            do_all_mismatch =
+                do_all_mismatch && response.error().mismatch != Failure::Mismatch::none;
         }
         Failure failure = worst.value_or(Failure{});
         // A mismatched certificate or scheme is permanent, so waiting would not help.
@@ -93,7 +95,8 @@ public:
 private:
     milliseconds left() const {
         if (!timeout_) return milliseconds::max();
-        return std::max(std::chrono::ceil<milliseconds>(started_at_ + *timeout_ - Clock::now()), 0ms);
+        return std::max(std::chrono::ceil<milliseconds>(started_at_ + *timeout_ - Clock::now()),
+                        0ms);
     }
 
     // Returns an empty string if no position is available.
@@ -148,7 +151,8 @@ std::string missing_voters(const Survey& survey, std::uint64_t wanted) {
     return std::to_string(count) + " of " + std::to_string(wanted) + " voters are ready";
 }
 
-CheckResult check_cluster_condition(const Context& context, Waiter& waiter, const WaitOptions& options) {
+CheckResult check_cluster_condition(const Context& context, Waiter& waiter,
+                                    const WaitOptions& options) {
     if (const auto ready = waiter.get("/readyz"); !ready) return ready.error();
     if (!options.healthy && !options.voters) return Observation{};
     if (const auto allowed = waiter.get("/v1/members"); !allowed) return allowed.error();
@@ -176,7 +180,8 @@ CheckResult check_key_condition(Waiter& waiter, const WaitOptions& options) {
     if (!key && key.error().code != "key-not-found") return key.error();
     if (!key) return Observation{options.absent ? "" : "there is no key " + options.name};
     if (options.absent) return Observation{options.name + " still exists"};
-    if (options.value && key->body != *options.value) return Observation{options.name + " has a different value"};
+    if (options.value && key->body != *options.value)
+        return Observation{options.name + " has a different value"};
     const std::uint64_t revision = revision_of_tag(key->header("etag"));
     if (revision > options.after.value_or(0)) return Observation{};
     return Observation{options.name + " is at revision " + std::to_string(revision)};
@@ -199,7 +204,8 @@ CheckResult check_lock_condition(Waiter& waiter, const WaitOptions& options) {
     return Observation{.unmet = options.name + " is in its lock-delay", .changes_silently = true};
 }
 
-CLI::App* add_wait(CLI::App& group, const std::string& name, const std::string& help, WaitOptions& options) {
+CLI::App* add_wait(CLI::App& group, const std::string& name, const std::string& help,
+                   WaitOptions& options) {
     auto* command = group.add_subcommand(name, help);
     add_duration(*command, "--timeout", options.timeout,
                  "Exit with 124 after this time; 0s checks once");
@@ -211,11 +217,13 @@ void add_wait_for_cluster(CLI::App& group, Action& action) {
     auto* command = add_wait(group, "cluster", "Wait until the cluster is ready", *options);
     add_number(*command, "--voters", options->voters,
                "Also wait until this many voters are up and have caught up", 1);
-    command->add_flag("--healthy", options->healthy, "Also wait until gavel doctor finds no problems");
+    command->add_flag("--healthy", options->healthy,
+                      "Also wait until gavel doctor finds no problems");
     command->callback([&action, options] {
         action = [options](Context& context) {
             Waiter waiter(context, options->timeout);
-            return waiter.until("", [&] { return check_cluster_condition(context, waiter, *options); });
+            return waiter.until("",
+                                [&] { return check_cluster_condition(context, waiter, *options); });
         };
     });
 }

@@ -16,18 +16,18 @@
 #include <utility>
 
 #include "base/hex.h"
-#include "cli/client/api_call.h"
-#include "cli/process/child.h"
-#include "cli/client/client.h"
-#include "cli/commands.h"
-#include "cli/exit_code.h"
-#include "cli/common/json.h"
 #include "cli/arguments/options.h"
-#include "cli/output/render.h"
-#include "cli/process/signals.h"
+#include "cli/client/api_call.h"
+#include "cli/client/client.h"
 #include "cli/client/sse.h"
-#include "cli/lock/supervisor.h"
+#include "cli/commands.h"
+#include "cli/common/json.h"
 #include "cli/common/text.h"
+#include "cli/exit_code.h"
+#include "cli/lock/supervisor.h"
+#include "cli/output/render.h"
+#include "cli/process/child.h"
+#include "cli/process/signals.h"
 
 namespace gavel::cli {
 

@@ -41,7 +41,7 @@ bool is_json_number(std::string_view text) {
 bool overflows_double(const char* number, std::size_t length) {
     const std::string_view text(number, length);
     const bool may_overflow = length > std::numeric_limits<double>::max_exponent10 ||
-                        text.find_first_of("eE") != std::string_view::npos;
+                              text.find_first_of("eE") != std::string_view::npos;
     return may_overflow && is_json_number(text) && std::isinf(std::strtod(number, nullptr));
 }
 
@@ -126,7 +126,7 @@ private:
     std::size_t next_ = 0;
     json root_;
     std::vector<json*> open_;  // This is the path from the root to the current container.
-    json* member_ = nullptr;  // This is the member whose name was read last.
+    json* member_ = nullptr;   // This is the member whose name was read last.
     std::size_t error_ = 0;
 };
 
@@ -221,6 +221,13 @@ std::string write_json(const json& document, int indent) {
     std::string text;
     write(document, static_cast<std::size_t>(std::max(indent, 0)), 0, text);
     return text;
+}
+
+std::string text_of(const json& object, const std::string& member) {
+    if (!object.is_object()) return {};
+    const auto found = object.find(member);
+    if (found == object.end() || found->is_null()) return {};
+    return found->is_string() ? found->get<std::string>() : write_json(*found);
 }
 
 }  // namespace gavel::cli

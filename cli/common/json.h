@@ -23,4 +23,8 @@ std::optional<std::size_t> find_json_error(std::string_view text);
 // Serialises a document, with preserved numbers unchanged. Without an indent, it takes one line.
 std::string write_json(const nlohmann::json& document, int indent = -1);
 
+// Returns a member as text: a string without quotes, nothing if it is missing or null, and any
+// other value as JSON.
+std::string text_of(const nlohmann::json& object, const std::string& member);
+
 }  // namespace gavel::cli

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/words.h"
+#include "base/text_format.h"
 
 namespace gavel::cli {
 

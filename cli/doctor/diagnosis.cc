@@ -4,10 +4,10 @@
 #include <set>
 
 #include "alarms/queries.h"
-#include "cli/common/duration.h"
 #include "cli/client/endpoint.h"
-#include "cli/doctor/restart_diagnosis.h"
+#include "cli/common/duration.h"
 #include "cli/common/text.h"
+#include "cli/doctor/restart_diagnosis.h"
 #include "cli/doctor/tls_diagnosis.h"
 
 namespace gavel::cli {
@@ -20,7 +20,9 @@ using Level = Finding::Level;
 // People read logs of several machines side by side.
 constexpr milliseconds clock_limit{1'000};
 
-std::string called(const KnownMember& member) { return doctor::display_name(member.name, member.id); }
+std::string called(const KnownMember& member) {
+    return doctor::display_name(member.name, member.id);
+}
 std::string called(const Asked& asked) {
     return asked.answered() ? doctor::display_name(asked.status.name, asked.status.id) : asked.url;
 }
@@ -50,16 +52,17 @@ doctor::ClusterView picture_of(const Survey& survey) {
     const Asked* best = survey.best();
     if (best == nullptr) return {};
     doctor::ClusterView picture{.reference = &best->status,
-                            .members = best->members,
-                            .has_pending = best->has_pending,
-                            .partitioned = survey.apart,
-                            .reported_alive = survey.alive_told,
-                            .is_partial = survey.is_partial()};
+                                .members = best->members,
+                                .has_pending = best->has_pending,
+                                .partitioned = survey.apart,
+                                .reported_alive = survey.alive_told,
+                                .is_partial = survey.is_partial()};
     for (const Asked& asked : survey.asked) {
         // A member that was asked at two addresses is looked at once.
         if (!asked.answered() || survey.find(asked.status.id) != &asked) continue;
         if (is_left_over(asked, *best)) continue;
-        picture.statuses.push_back(asked.status.id == best->status.id ? picture.reference : &asked.status);
+        picture.statuses.push_back(asked.status.id == best->status.id ? picture.reference
+                                                                      : &asked.status);
     }
     for (const MemberStatus* one : picture.statuses) {
         for (const MemberStatus* other : picture.statuses) {

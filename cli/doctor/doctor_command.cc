@@ -6,11 +6,11 @@
 #include "alarms/catalogue.h"
 #include "cli/client/client.h"
 #include "cli/commands.h"
+#include "cli/common/text.h"
 #include "cli/doctor/diagnosis.h"
+#include "cli/doctor/tls_diagnosis.h"
 #include "cli/exit_code.h"
 #include "cli/output/render.h"
-#include "cli/common/text.h"
-#include "cli/doctor/tls_diagnosis.h"
 
 namespace gavel::cli {
 
@@ -120,8 +120,8 @@ void complete_survey(const Context& context, Survey& survey) {
     if (given == context.endpoints.end()) return;
     Client client({*given});
     const auto turns =
-        read_restart_queue(client, {.attempt_limit = doctor_patience, .patience = milliseconds{0}}, true,
-                   survey.best()->members);
+        read_restart_queue(client, {.attempt_limit = doctor_patience, .patience = milliseconds{0}},
+                           true, survey.best()->members);
     if (turns) survey.turns = *turns;
 }
 

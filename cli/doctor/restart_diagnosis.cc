@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "cli/survey/stop_safety.h"
 #include "cli/common/text.h"
+#include "cli/survey/stop_safety.h"
 
 namespace gavel::cli {
 namespace {
@@ -24,10 +24,10 @@ Finding restart_holder_finding(const Survey& survey, const KnownMember& member) 
     // Only the member itself knows with which voters its state was compared.
     const Asked* own = survey.find(member.id);
     const auto blockers = own != nullptr ? find_stop_blockers(*own, member.id, queue.token)
-                                          : find_stop_blockers(*survey.best(), member.id, 0);
+                                         : find_stop_blockers(*survey.best(), member.id, 0);
     return {Finding::Level::note, "restart-waits", member.name,
             blockers.empty() ? "the member is next to restart"
-                              : "its restart is waiting because " + join_clauses(blockers),
+                             : "its restart is waiting because " + join_clauses(blockers),
             "The restart continues when all other voters are healthy. If the member's host has "
             "failed, run: gavel session end " +
                 queue.holder->session};
@@ -49,7 +49,8 @@ std::vector<Finding> diagnose_restarts(const Survey& survey) {
         if (!is_taken || member.name.empty()) continue;
         if (queue.holder->member() == member.name) {
             found.push_back(restart_holder_finding(survey, member));
-        } else if (std::ranges::count(queue.waiters, member.name, &RestartQueue::Entry::member) > 0) {
+        } else if (std::ranges::count(queue.waiters, member.name, &RestartQueue::Entry::member) >
+                   0) {
             found.push_back(
                 {Finding::Level::note, "restart-waits", member.name,
                  "its restart is waiting for " + queue.holder->label(),

@@ -2,9 +2,12 @@
 
 #include <vector>
 
-#include "cli/doctor/diagnosis.h"
+#include "cli/survey/survey.h"
+#include "doctor/health_check.h"
 
 namespace gavel::cli {
+
+using doctor::Finding;
 
 // Reports which restarts are waiting and for whom, and why one has failed. The function is pure. At
 // least one member must have responded.

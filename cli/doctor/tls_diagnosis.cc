@@ -23,7 +23,7 @@ struct PortTexts {
     std::string mode_option;
     std::string first_options;
     std::string authority_option;
-    std::string require_advice;  // This advice is added to the step that switches to `require`.
+    std::string require_advice;    // This advice is added to the step that switches to `require`.
     std::string plaintext_advice;  // This advice is given while plaintext connections are in use.
 };
 
@@ -56,7 +56,8 @@ public:
                              "Use the same --tls-client-ca and --tls-client on all members."});
         }
         if (authorities_.size() < 2) return;
-        for (const auto& [sha256, authority] : authorities_) found.push_back(authority_finding(authority));
+        for (const auto& [sha256, authority] : authorities_)
+            found.push_back(authority_finding(authority));
     }
 
 private:
@@ -78,8 +79,8 @@ private:
         for (const PortStatus::Authority& reported : port.authorities) {
             Authority& authority = authorities_[reported.sha256];
             // An old and a new CA may have the same name.
-            authority.label = reported.subject + " (" + reported.sha256.substr(0, 8) + ", valid from " +
-                               reported.begins.substr(0, 10) + ')';
+            authority.label = reported.subject + " (" + reported.sha256.substr(0, 8) +
+                              ", valid from " + reported.begins.substr(0, 10) + ')';
             authority.trusted_by.insert(member);
             authority.used_by.insert(reported.used_by.begin(), reported.used_by.end());
         }
@@ -95,18 +96,19 @@ private:
                         "Restart the members one at a time with " + texts_.first_options + " and " +
                             texts_.mode_option + " prefer.");
         }
-        const std::string what =
-            "plaintext connections are still accepted from " + texts_.party;
+        const std::string what = "plaintext connections are still accepted from " + texts_.party;
         if (!plain_.empty()) {
             return step(by_mode_["prefer"],
                         what + "; " + require + " would disconnect " + listed(plain_),
                         texts_.plaintext_advice);
         }
         if (!not_queried_.empty()) {
-            return step(by_mode_["prefer"], what,
-                        "Run gavel doctor again when it can also query " + listed(not_queried_) + ".");
+            return step(
+                by_mode_["prefer"], what,
+                "Run gavel doctor again when it can also query " + listed(not_queried_) + ".");
         }
-        const std::string caution = texts_.port == &MemberStatus::clients ? rare_clients_caution() : "";
+        const std::string caution =
+            texts_.port == &MemberStatus::clients ? rare_clients_caution() : "";
         return step(by_mode_["prefer"], what + ", but none is in use",
                     caution + "Restart the members one at a time with " + require + '.' +
                         texts_.require_advice);
@@ -191,23 +193,25 @@ void add_remaining_tls_steps(const Survey& survey, std::vector<Finding>& found) 
 
 std::vector<Finding> diagnose_tls(const Survey& survey) {
     std::vector<Finding> found;
-    PortDiagnosis(survey, {.port = &MemberStatus::peers,
-                        .party = "other members",
-                        .mode_option = "--peer-tls",
-                        .first_options = "--peer-cert, --peer-key, --peer-ca",
-                        .authority_option = "--peer-ca",
-                        .require_advice = "",
-                        .plaintext_advice = "Check their logs for the cause of the failed TLS handshake."})
+    PortDiagnosis(
+        survey, {.port = &MemberStatus::peers,
+                 .party = "other members",
+                 .mode_option = "--peer-tls",
+                 .first_options = "--peer-cert, --peer-key, --peer-ca",
+                 .authority_option = "--peer-ca",
+                 .require_advice = "",
+                 .plaintext_advice = "Check their logs for the cause of the failed TLS handshake."})
         .examine(found);
-    PortDiagnosis(survey,
-               {.port = &MemberStatus::clients,
-                .party = "clients",
-                .mode_option = "--tls",
-                .first_options = "--tls-cert, --tls-key, --tls-client-ca",
-                .authority_option = "--tls-client-ca",
-                .require_advice =
-                    " Also change --advertise to an https:// URL, and remove --insecure-listen.",
-                .plaintext_advice = "Switch these clients to https://. A client stays listed for ten "
+    PortDiagnosis(
+        survey,
+        {.port = &MemberStatus::clients,
+         .party = "clients",
+         .mode_option = "--tls",
+         .first_options = "--tls-cert, --tls-key, --tls-client-ca",
+         .authority_option = "--tls-client-ca",
+         .require_advice =
+             " Also change --advertise to an https:// URL, and remove --insecure-listen.",
+         .plaintext_advice = "Switch these clients to https://. A client stays listed for ten "
                              "minutes after it was last seen."})
         .examine(found);
     add_remaining_tls_steps(survey, found);

@@ -3,10 +3,12 @@
 #include <string>
 #include <vector>
 
-#include "cli/doctor/diagnosis.h"
 #include "cli/survey/survey.h"
+#include "doctor/health_check.h"
 
 namespace gavel::cli {
+
+using doctor::Finding;
 
 // Finds the next step in enabling TLS or rotating a CA, and who it would disconnect. The function
 // is pure. At least one member must have responded.

@@ -4,8 +4,8 @@
 #include <string_view>
 
 #include "base/utf8.h"
-#include "cli/files/input.h"
 #include "cli/common/json.h"
+#include "cli/files/input.h"
 #include "tls/text_encoding.h"
 
 namespace gavel::cli {

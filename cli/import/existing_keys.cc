@@ -39,7 +39,7 @@ void compare_with_existing(ImportPlan& plan, const ImportRules& rules, const nlo
 }  // namespace
 
 std::optional<Failure> compare_with_cluster(const Context& context, ImportPlan& plan,
-                                        const ImportRules& rules) {
+                                            const ImportRules& rules) {
     if (plan.keys.empty()) return std::nullopt;
     const std::string& first = plan.keys.begin()->first;
     const std::string common(first.begin(),

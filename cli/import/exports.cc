@@ -3,9 +3,9 @@
 #include <string_view>
 
 #include "base/base64.h"
-#include "cli/import/source.h"
-#include "cli/files/saved_json.h"
 #include "cli/common/text.h"
+#include "cli/files/saved_json.h"
+#include "cli/import/source.h"
 
 namespace gavel::cli {
 namespace {
@@ -123,9 +123,9 @@ Result<SourceKey, Complaint> read_consul_entry(const nlohmann::json& entry, std:
                               shown_name_columns));
     }
     return SourceKey{.name = name,
-                      .value = *std::move(value),
-                      .flags = flags != nullptr ? flags->get<std::uint64_t>() : 0,
-                      .is_ephemeral = has_owner(entry, "Session")};
+                     .value = *std::move(value),
+                     .flags = flags != nullptr ? flags->get<std::uint64_t>() : 0,
+                     .is_ephemeral = has_owner(entry, "Session")};
 }
 
 Result<SourceKey, Complaint> read_etcd_entry(const nlohmann::json& entry, std::size_t index) {
@@ -135,13 +135,13 @@ Result<SourceKey, Complaint> read_etcd_entry(const nlohmann::json& entry, std::s
     auto value = decode_field(entry_field(entry, {"value"}), "value");
     if (!value) return key_error(*name, value.error().text);
     return SourceKey{.name = *std::move(name),
-                      .value = *std::move(value),
-                      .is_ephemeral = has_owner(entry, "lease")};
+                     .value = *std::move(value),
+                     .is_ephemeral = has_owner(entry, "lease")};
 }
 
 SourceKeys read_entries(const ExportFile& file, const nlohmann::json& entries,
-                         Result<SourceKey, Complaint> (*read_entry)(const nlohmann::json&,
-                                                                     std::size_t)) {
+                        Result<SourceKey, Complaint> (*read_entry)(const nlohmann::json&,
+                                                                   std::size_t)) {
     std::vector<SourceKey> keys;
     for (const auto& entry : entries) {
         auto key = read_entry(entry, keys.size());

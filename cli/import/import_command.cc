@@ -1,10 +1,10 @@
 // This file implements `gavel import`.
 #include <CLI/CLI.hpp>
 
+#include "cli/arguments/options.h"
 #include "cli/commands.h"
 #include "cli/import/existing_keys.h"
 #include "cli/import/writer.h"
-#include "cli/arguments/options.h"
 #include "cli/output/render.h"
 
 namespace gavel::cli {
@@ -24,7 +24,8 @@ struct ImportOptions {
 };
 
 // A dry run prints all lines, because listing them is its purpose.
-void print_warnings(const Context& context, const std::vector<std::string>& lines, bool prints_all) {
+void print_warnings(const Context& context, const std::vector<std::string>& lines,
+                    bool prints_all) {
     const std::size_t shown = prints_all ? lines.size() : std::min<std::size_t>(lines.size(), 20);
     for (std::size_t i = 0; i < shown; ++i) context.say(lines[i], Tone::warning);
     if (lines.size() > shown)
@@ -53,7 +54,7 @@ void print_imported(const Context& context, const ImportPlan& plan, bool is_dry_
 
 // Reports the keys that are skipped or replaced. Returns an exit code if the import must stop.
 std::optional<int> validate_plan(const Context& context, const ImportPlan& plan,
-                              const ImportOptions& options) {
+                                 const ImportOptions& options) {
     print_warnings(context, plan.ephemeral, options.is_dry_run);
     if (!plan.ephemeral.empty())
         context.say(
@@ -102,7 +103,8 @@ int import_keys(const Context& context, ImportOptions options) {
     if (options.service == "etcd" && !plan.keys.empty() && std::ranges::all_of(plan.keys, is_empty))
         context.say("all values are empty; check that the export was not created with --keys-only",
                     Tone::warning);
-    if (const auto failure = compare_with_cluster(context, plan, rules)) return context.fail(*failure);
+    if (const auto failure = compare_with_cluster(context, plan, rules))
+        return context.fail(*failure);
     if (const auto code = validate_plan(context, plan, options)) return *code;
     if (const auto failure = options.is_dry_run ? std::nullopt : writer.write(plan.keys)) {
         context.say("copied " + std::to_string(writer.written()) + " of " +

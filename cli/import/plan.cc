@@ -21,7 +21,7 @@ std::optional<std::string> new_name_of(std::string_view name, const ImportRules&
 }  // namespace
 
 std::string import_error(const std::string& name, const ImportedKey& key,
-                             const ImportRules& rules) {
+                         const ImportRules& rules) {
     if (name.empty()) return "the key name would be empty";
     if (name.size() > 400) return "the key name is longer than 400 bytes";
     // Consul writes U+FFFD in place of each invalid byte.
@@ -40,7 +40,8 @@ std::string import_error(const std::string& name, const ImportedKey& key,
     // Only a transaction accepts every name, because a path with an unprintable character is
     // rejected.
     const bool is_ascii = std::ranges::all_of(name, [](unsigned char c) { return c < 0x80; });
-    const std::size_t most = has_empty_or_dot_segment(name) || !is_ascii ? batched_bytes_max : 512U << 10U;
+    const std::size_t most =
+        has_empty_or_dot_segment(name) || !is_ascii ? batched_bytes_max : 512U << 10U;
     return key.value.size() > most ? "the value is too large for the Consul API" : "";
 }
 

@@ -11,7 +11,7 @@ namespace gavel::cli {
 
 struct ImportRules {
     std::string from{};  // This is the tree to copy. If it is empty, all keys are copied.
-    std::string to{};  // This prefix replaces `from`.
+    std::string to{};    // This prefix replaces `from`.
     bool drops_first_slash{};
     bool has_consul_endpoint{};
     bool copies_ephemeral{};
@@ -21,17 +21,17 @@ struct ImportedKey {
     std::string value{};
     std::uint64_t flags{};
     std::uint64_t replaces{};  // This is the revision of the existing key, or 0 if there is none.
-    bool clears_flags{};  // The existing key has flags, and the imported one has none.
+    bool clears_flags{};       // The existing key has flags, and the imported one has none.
     bool operator==(const ImportedKey&) const = default;
 };
 using ImportedKeys = std::map<std::string, ImportedKey>;
 
 struct ImportPlan {
     ImportedKeys keys{};
-    std::size_t found{};  // This counts the source's keys in the tree.
+    std::size_t found{};                   // This counts the source's keys in the tree.
     std::vector<std::string> ephemeral{};  // These keys are skipped.
-    std::vector<std::string> invalid{};  // Each entry includes its reason.
-    std::size_t unchanged{};  // This counts the keys that the cluster already has.
+    std::vector<std::string> invalid{};    // Each entry includes its reason.
+    std::size_t unchanged{};               // This counts the keys that the cluster already has.
     std::vector<std::string> different{};  // These keys exist with a different value.
 };
 
@@ -39,8 +39,7 @@ struct ImportPlan {
 std::string normalise_tree_name(std::string_view given, bool drops_first_slash);
 
 // Returns an empty string if the key can be written.
-std::string import_error(const std::string& name, const ImportedKey& key,
-                             const ImportRules& rules);
+std::string import_error(const std::string& name, const ImportedKey& key, const ImportRules& rules);
 
 ImportPlan plan_import(std::vector<SourceKey> found, const ImportRules& rules);
 

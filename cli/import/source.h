@@ -16,7 +16,7 @@ struct SourceKey {
     std::string value{};
     std::uint64_t flags{};
     bool is_ephemeral{};  // The key belongs to a session or a lease.
-    bool is_denied{};  // The source denied read access.
+    bool is_denied{};     // The source denied read access.
 };
 using SourceKeys = Result<std::vector<SourceKey>, Complaint>;
 

@@ -5,8 +5,8 @@
 #include "base/hex.h"
 #include "cli/client/api_call.h"
 #include "cli/common/content_type.h"
-#include "cli/import/consul_errors.h"
 #include "cli/common/json.h"
+#include "cli/import/consul_errors.h"
 #include "cli/output/render.h"
 
 namespace gavel::cli {
@@ -115,7 +115,8 @@ std::optional<Failure> ImportWriter::write(const ImportedKeys& keys) {
     return send(consul_batch_);
 }
 
-std::optional<Failure> ImportWriter::write_unbatched(const std::string& name, const ImportedKey& key) {
+std::optional<Failure> ImportWriter::write_unbatched(const std::string& name,
+                                                     const ImportedKey& key) {
     const bool by_consul = needs_consul_api(name, key);
     Call call{.method = "PUT",
               .target = (by_consul ? "/v1/kv/" : "/v1/config/") + percent_encode(name),
@@ -155,7 +156,8 @@ std::optional<Failure> ImportWriter::send(Batch& batch) {
     const auto response = send(std::move(call), by_consul, operations);
     if (!response) return response.error();
     if (response->contains("failed"))
-        return concurrent_change_failure(text_of(conditions.at(response->value("failed", 0U)), "key"));
+        return concurrent_change_failure(
+            text_of(conditions.at(response->value("failed", 0U)), "key"));
     written_ += operations.size();
     return std::nullopt;
 }

@@ -55,7 +55,7 @@ public:
         io_.run();
         std::string hello(12, '\0');  // These are the protocol version and the last seen zxid.
         append_int32(hello, 30'000);  // This is the session timeout.
-        hello.append(8, '\0');  // The session ID is zero for a new session.
+        hello.append(8, '\0');        // The session ID is zero for a new session.
         append_int32(hello, 16);
         hello.append(17, '\0');  // The password is empty, and the server must have a quorum.
         exchange(hello);
@@ -67,7 +67,8 @@ public:
     static constexpr std::int32_t no_auth = -102;
 
     // Returns ZooKeeper's error code, which is 0 on success, and the rest of the response.
-    std::pair<std::int32_t, ZooMessage> request(std::size_t operation, const std::string& relative) {
+    std::pair<std::int32_t, ZooMessage> request(std::size_t operation,
+                                                const std::string& relative) {
         const std::string path = relative == "/" && !chroot_.empty() ? chroot_ : chroot_ + relative;
         std::string message;
         for (const std::size_t number : {++requests_, operation, path.size()})

@@ -19,7 +19,7 @@ Call read_until(std::string target, std::chrono::milliseconds per_member,
     const auto left = std::chrono::ceil<milliseconds>(deadline - std::chrono::steady_clock::now());
     return {.target = std::move(target),
             .attempt_limit = std::clamp(left, milliseconds{1}, per_member),
-            .limits = left};
+            .patience = left};
 }
 
 std::uint64_t revision_in(const nlohmann::json& document, const char* member) {
@@ -48,8 +48,9 @@ BreakDetector::Status BreakDetector::check(Client& client, TimeLimits limits) {
                                               : Status::unknown;
 }
 
-BreakDetector::Status BreakDetector::read_events(Client& client, std::chrono::milliseconds per_member,
-                                              Deadline deadline) {
+BreakDetector::Status BreakDetector::read_events(Client& client,
+                                                 std::chrono::milliseconds per_member,
+                                                 Deadline deadline) {
     const auto is_break_event = [this](const nlohmann::json& event) {
         return text_of(event, "change") == "broken" && text_of(event, "lock") == lock_ &&
                text_of(event, "session") == session_;

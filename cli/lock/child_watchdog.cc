@@ -69,7 +69,8 @@ void ChildWatchdog::run(pid_t parent, pid_t group, const Lease& lease, OnLost on
         }
         // The kernel has already sent the command SIGTERM. A second one would interrupt its
         // cleanup.
-        const bool has_command_exited = grace_until != BootClock::time_point::max() && ::kill(group, 0) != 0;
+        const bool has_command_exited =
+            grace_until != BootClock::time_point::max() && ::kill(group, 0) != 0;
         if (has_command_exited && !std::exchange(has_sent_term, true)) ::kill(-group, SIGTERM);
         ::sigtimedwait(&all, nullptr, &interval);
         // The ID of a group that has exited may be reused.

@@ -14,20 +14,20 @@
 #include <nlohmann/json.hpp>
 #include <system_error>
 
-#include "cli/client/api_call.h"
 #include "cli/arguments/author.h"
-#include "cli/lock/break_detector.h"
-#include "cli/process/child.h"
+#include "cli/arguments/options.h"
+#include "cli/client/api_call.h"
 #include "cli/commands.h"
 #include "cli/common/duration.h"
-#include "cli/exit_code.h"
-#include "cli/lock/lock_wait.h"
-#include "cli/arguments/options.h"
-#include "cli/output/render.h"
-#include "cli/lock/session_keeper.h"
-#include "cli/process/signals.h"
-#include "cli/lock/supervisor.h"
 #include "cli/common/text.h"
+#include "cli/exit_code.h"
+#include "cli/lock/break_detector.h"
+#include "cli/lock/lock_wait.h"
+#include "cli/lock/session_keeper.h"
+#include "cli/lock/supervisor.h"
+#include "cli/output/render.h"
+#include "cli/process/child.h"
+#include "cli/process/signals.h"
 
 namespace gavel::cli {
 
@@ -322,9 +322,9 @@ private:
         if (released || !lookout_) return false;
         // A refusal may also follow a release by the command itself, a first try whose answer was
         // lost, or a lapse after the command's end. Members that are silent are not asked again.
-        const auto sight =
-            done ? lookout_->check(client, {.per_member = tidy_attempt_limit, .total = tidy_patience})
-                 : BreakDetector::Status::unknown;
+        const auto sight = done ? lookout_->check(client, {.per_member = tidy_attempt_limit,
+                                                           .total = tidy_patience})
+                                : BreakDetector::Status::unknown;
         // An owner is never forbidden to release what it still holds.
         if (sight == BreakDetector::Status::unknown && released.error().code == "forbidden" &&
             !is_anothers)

@@ -5,10 +5,10 @@
 
 #include "base/hex.h"
 #include "cli/client/api_call.h"
-#include "cli/common/duration.h"
 #include "cli/client/endpoint.h"
-#include "cli/output/holders.h"
+#include "cli/common/duration.h"
 #include "cli/common/json.h"
+#include "cli/output/holders.h"
 #include "cli/output/render.h"
 
 namespace gavel::cli {

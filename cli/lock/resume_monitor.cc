@@ -28,7 +28,8 @@ bool is_process_stopped(int status) {
 }
 
 // Runs after fork() in a program with threads, so it allocates nothing.
-[[noreturn]] void run_resume_monitor(int status, pid_t parent, pid_t group, const ChildWatchdog& watchdog) {
+[[noreturn]] void run_resume_monitor(int status, pid_t parent, pid_t group,
+                                     const ChildWatchdog& watchdog) {
     ::setpgid(0, 0);
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     // SIGCONT is repeated, because it may arrive before the parent has stopped.

@@ -20,7 +20,7 @@ using std::chrono::milliseconds;
 constexpr milliseconds look_interval{5000};
 // No less than a keep-alive gets: where those are confirmed, looks are answered.
 constexpr BreakDetector::TimeLimits look_patience{.per_member = milliseconds{3000},
-                                               .total = milliseconds{15'000}};
+                                                  .total = milliseconds{15'000}};
 
 void raise_event(int fd) { ::eventfd_write(fd, 1); }
 

@@ -6,8 +6,8 @@
 #include <thread>
 #include <vector>
 
-#include "cli/lock/break_detector.h"
 #include "cli/client/client.h"
+#include "cli/lock/break_detector.h"
 #include "cli/lock/lease.h"
 
 namespace gavel::cli {

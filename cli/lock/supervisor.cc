@@ -12,8 +12,8 @@
 #include "base/invariant.h"
 #include "cli/common/duration.h"
 #include "cli/exit_code.h"
-#include "cli/lock/resume_monitor.h"
 #include "cli/lock/child_watchdog.h"
+#include "cli/lock/resume_monitor.h"
 
 namespace gavel::cli {
 
@@ -243,7 +243,8 @@ private:
     void wait() {
         constexpr std::chrono::milliseconds between_tries{50};
         messages_.write_pending();
-        if (messages_.has_pending()) wake_up_ = std::min(wake_up_, BootClock::now() + between_tries);
+        if (messages_.has_pending())
+            wake_up_ = std::min(wake_up_, BootClock::now() + between_tries);
         timer_.set(wake_up_);
         std::array<pollfd, 3> sources{{{.fd = signals_.fd(), .events = POLLIN, .revents = 0},
                                        {.fd = timer_.fd(), .events = POLLIN, .revents = 0},

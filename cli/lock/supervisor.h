@@ -3,11 +3,11 @@
 #include <iosfwd>
 #include <string>
 
-#include "cli/process/child.h"
 #include "cli/lock/jeopardy.h"
 #include "cli/lock/lease.h"
-#include "cli/output/message_queue.h"
 #include "cli/lock/session_keeper.h"
+#include "cli/output/message_queue.h"
+#include "cli/process/child.h"
 #include "cli/process/signals.h"
 
 namespace gavel::cli {

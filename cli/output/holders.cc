@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "cli/output/render.h"
 #include "cli/common/text.h"
+#include "cli/output/render.h"
 
 namespace gavel::cli {
 

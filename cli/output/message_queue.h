@@ -2,8 +2,8 @@
 
 #include <string>
 
-#include "cli/context.h"
 #include "cli/common/tone.h"
+#include "cli/context.h"
 
 namespace gavel::cli {
 

@@ -73,7 +73,8 @@ bool write_briefly(int descriptor, std::string_view& text) {
     event._sigev_un._tid = ::gettid();
     timer_t timer{};
     if (::timer_create(CLOCK_MONOTONIC, &event, &timer) != 0)
-        return !await_writable(descriptor, write_time_max) || write_some(descriptor, text, PIPE_BUF);
+        return !await_writable(descriptor, write_time_max) ||
+               write_some(descriptor, text, PIPE_BUF);
     const timespec period{.tv_sec = 0, .tv_nsec = std::chrono::nanoseconds(write_time_max).count()};
     const itimerspec repeating{.it_interval = period, .it_value = period};
     ::timer_settime(timer, 0, &repeating, nullptr);
@@ -84,7 +85,8 @@ bool write_briefly(int descriptor, std::string_view& text) {
 
 }  // namespace
 
-OutputBuffer::OutputBuffer(int descriptor) : descriptor_(descriptor), is_terminal_(::isatty(descriptor) == 1) {}
+OutputBuffer::OutputBuffer(int descriptor)
+    : descriptor_(descriptor), is_terminal_(::isatty(descriptor) == 1) {}
 
 std::size_t OutputBuffer::write_within(std::string_view text, milliseconds timeout) const {
     const InterruptingSignal no_reader(SIGPIPE);

@@ -110,13 +110,6 @@ void print_json(const Context& context, const nlohmann::json& document) {
     context.out << write_json(document, context.format == Format::json ? 2 : -1) << std::endl;
 }
 
-std::string text_of(const nlohmann::json& object, const std::string& member) {
-    if (!object.is_object()) return {};
-    const auto found = object.find(member);
-    if (found == object.end() || found->is_null()) return {};
-    return found->is_string() ? found->get<std::string>() : write_json(*found);
-}
-
 std::string value_text(const nlohmann::json& item) {
     const bool is_null = item.is_object() && item.contains("value") && item["value"].is_null();
     return is_null ? "null" : text_of(item, "value");

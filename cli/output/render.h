@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/common/json.h"
 #include "cli/context.h"
 
 namespace gavel::cli {
@@ -69,9 +70,6 @@ private:
 
 // One document, indented for json and on one line for jsonl.
 void print_json(const Context& context, const nlohmann::json& document);
-
-// A member as text: strings bare, absent and null ones empty, the rest as JSON.
-std::string text_of(const nlohmann::json& object, const std::string& member);
 
 // How much is shown of a config value: in a table it stands beside other columns.
 constexpr std::size_t value_columns_in_table = 40;

@@ -147,7 +147,8 @@ Result<Child, SpawnFailure> Child::start(const ChildOptions& options) {
     if (give_terminal) ::tcsetpgrp(our_terminal(), pid);
 
     Child child(pid, wants_terminal, give_terminal);
-    if (our_terminal() >= 0 && options.output_file.empty()) child.witness_ = start_interrupt_detector(pid);
+    if (our_terminal() >= 0 && options.output_file.empty())
+        child.witness_ = start_interrupt_detector(pid);
     ::shutdown(report[0], SHUT_WR);
     int error = 0;
     const auto received = ::read(report[0], &error, sizeof error);
@@ -165,7 +166,8 @@ std::optional<int> Child::note(int status) {
         stopped_ = true;
         stop_signal_ = WSTOPSIG(status);
     }
-    if (!WIFSTOPPED(status) && stop_interrupt_detector(std::exchange(witness_, -1)) && has_terminal_)
+    if (!WIFSTOPPED(status) && stop_interrupt_detector(std::exchange(witness_, -1)) &&
+        has_terminal_)
         note_interrupt_of_child();
     if (WIFEXITED(status)) exit_code_ = WEXITSTATUS(status);
     if (WIFSIGNALED(status)) exit_code_ = exit_by_signal(WTERMSIG(status));

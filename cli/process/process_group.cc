@@ -32,7 +32,8 @@ ProcessState process_state_of(pid_t process, pid_t group) {
     char state = 'X';
     pid_t parent = 0;
     pid_t found = 0;
-    if (!(fields >> state >> parent >> found) || state == 'X' || found < 0) return ProcessState::gone;
+    if (!(fields >> state >> parent >> found) || state == 'X' || found < 0)
+        return ProcessState::gone;
     if (found != group) return ProcessState::other_group;
     std::string skipped;
     for (int i = 0; i < 14; ++i) fields >> skipped;
@@ -103,7 +104,8 @@ bool ProcessGroupMonitor::has_only_zombies() {
             settled_.clear();
             return false;
         }
-        is_conclusive = is_conclusive && (process_state == ProcessState::other_group || settled_.contains(process));
+        is_conclusive = is_conclusive &&
+                        (process_state == ProcessState::other_group || settled_.contains(process));
         has_zombie = has_zombie || process_state == ProcessState::zombie;
         settled.insert(process);
     }

@@ -5,13 +5,13 @@
 #include <nlohmann/json.hpp>
 #include <ostream>
 
-#include "cli/commands.h"
-#include "cli/exit_code.h"
 #include "cli/arguments/options.h"
-#include "cli/output/render.h"
-#include "cli/survey/stop_safety.h"
-#include "cli/restart/rolling_restart.h"
+#include "cli/commands.h"
 #include "cli/common/text.h"
+#include "cli/exit_code.h"
+#include "cli/output/render.h"
+#include "cli/restart/rolling_restart.h"
+#include "cli/survey/stop_safety.h"
 
 namespace gavel::cli {
 namespace {
@@ -72,8 +72,8 @@ int probe_member(const Context& context, bool liveness_only) {
     Client client(context.endpoints);
     std::string why_not;
     for (std::size_t tries = 0; tries < context.endpoints.size(); ++tries) {
-        const auto response = client.attempt(
-            {.target = liveness_only ? "/livez" : "/readyz", .attempt_limit = std::chrono::seconds(2)});
+        const auto response = client.attempt({.target = liveness_only ? "/livez" : "/readyz",
+                                              .attempt_limit = std::chrono::seconds(2)});
         why_not = response ? "" : describe(response.error());
         if (response) break;
     }
@@ -139,9 +139,12 @@ void add_ready_command(CLI::App& app, Action& action) {
     auto* command =
         app.add_subcommand("ready", "Check whether a member is ready to serve requests");
     command->footer("Exit codes: 0 if the check passes, 1 if not.");
-    command->add_flag("--live", *liveness_only, "Check liveness only, which does not require a leader");
+    command->add_flag("--live", *liveness_only,
+                      "Check liveness only, which does not require a leader");
     command->callback([&action, liveness_only] {
-        action = [liveness_only](Context& context) { return probe_member(context, *liveness_only); };
+        action = [liveness_only](Context& context) {
+            return probe_member(context, *liveness_only);
+        };
     });
 }
 

@@ -9,10 +9,10 @@
 namespace gavel::cli {
 
 struct RestartOptions {
-    std::string check{};  // This shell command runs before the restart, unless it is empty.
+    std::string check{};   // This shell command runs before the restart, unless it is empty.
     std::string verify{};  // This one runs once the member is ready again.
     std::chrono::milliseconds ready_within = ready_within_default;
-    bool rescues = false;  // A member that is not ready is restarted at once.
+    bool rescues = false;     // A member that is not ready is restarted at once.
     bool rolls_back = false;  // This implies `rescues`, and cancels the waiting restarts.
 };
 

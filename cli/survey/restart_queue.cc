@@ -7,8 +7,7 @@
 #include "base/hex.h"
 #include "cli/client/api_call.h"
 #include "cli/common/duration.h"
-#include "cli/output/render.h"
-#include "cli/survey/survey.h"
+#include "cli/common/json.h"
 
 namespace gavel::cli {
 namespace {
@@ -31,14 +30,15 @@ RestartQueue::Entry queue_entry_from(const nlohmann::json& entry) {
     return {text_of(entry, "session"), text_of(entry, "session_name")};
 }
 
-std::optional<RestartQueue::Restart> restart_in(const nlohmann::json& lock, const std::string& session) {
+std::optional<RestartQueue::Restart> restart_in(const nlohmann::json& lock,
+                                                const std::string& session) {
     for (const auto& holder : field_of(lock, "holders")) {
         const auto elapsed = parse_duration(text_of(holder, "held_for"));
         if (text_of(holder, "session") != session || !elapsed) continue;
         const auto metadata = field_of(holder, "metadata");
         const auto limit = parse_duration(text_of(metadata, "ready_within"));
         return RestartQueue::Restart{*elapsed, limit ? *limit : ready_within_default,
-                              count_in(metadata, "boot")};
+                                     count_in(metadata, "boot")};
     }
     return std::nullopt;
 }
@@ -78,13 +78,14 @@ std::optional<std::string> RestartQueue::overdue() const {
     // A member that became ready at the last moment must still settle, and its run must notice
     // that.
     constexpr auto grace = settling_time + std::chrono::seconds(1);
-    if (!holder || !restart || restart->elapsed <= restart->ready_within + grace) return std::nullopt;
+    if (!holder || !restart || restart->elapsed <= restart->ready_within + grace)
+        return std::nullopt;
     return holder->label() + " was not ready within " + format_duration(restart->ready_within) +
            " of its restart";
 }
 
 Result<RestartQueue, Failure> read_restart_queue(Client& client, Call how, bool stale,
-                                  const std::vector<KnownMember>& members) {
+                                                 const std::vector<doctor::KnownMember>& members) {
     const auto get = [&](const std::string& target) {
         how.target = target + "consistency=" + (stale ? "stale" : "linearizable");
         return call_json(client, how);
@@ -92,7 +93,8 @@ Result<RestartQueue, Failure> read_restart_queue(Client& client, Call how, bool 
     const auto lock = get("/v1/locks/" + std::string(restart_lock) + '?');
     if (!lock) return lock.error();
     RestartQueue state{.revision = count_in(*lock, "revision")};
-    for (const auto& entry : field_of(*lock, "queue")) state.waiters.push_back(queue_entry_from(entry));
+    for (const auto& entry : field_of(*lock, "queue"))
+        state.waiters.push_back(queue_entry_from(entry));
     for (const auto& holder : field_of(*lock, "holders")) {
         state.holder = queue_entry_from(holder);
         state.token = count_in(holder, "token");
@@ -108,7 +110,7 @@ Result<RestartQueue, Failure> read_restart_queue(Client& client, Call how, bool 
     for (const auto& key : field_of(*keys, "items")) {
         const auto member =
             std::ranges::find(members, text_of(key, "key"),
-                              [](const KnownMember& each) { return name_for(each.name); });
+                              [](const doctor::KnownMember& each) { return name_for(each.name); });
         if (member == members.end()) continue;
         const auto value = get("/v1/config/" + name_for(member->name) + '?');
         if (!value && value.error().code != "bad-answer" && value.error().status != 404)

@@ -63,7 +63,7 @@ struct RestartQueue {
 // `how` supplies the time limits. A stale read needs no leader. Only the notes of `members` are
 // read.
 Result<RestartQueue, Failure> read_restart_queue(Client& client, Call how, bool stale,
-                                  const std::vector<doctor::KnownMember>& members);
+                                                 const std::vector<doctor::KnownMember>& members);
 
 std::string session_name_of_restart(const std::string& member);
 Call join_queue_call(const std::string& session);

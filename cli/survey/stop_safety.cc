@@ -44,7 +44,7 @@ std::optional<std::string> corruption_blocker(const Asked& own) {
 }
 
 std::vector<std::string> find_stop_blockers(const Asked& view, std::uint64_t stopping,
-                                           std::uint64_t since) {
+                                            std::uint64_t since) {
     std::vector<std::string> found;
     for (const KnownMember& member : view.members) {
         if (!member.voter || member.id == stopping || member.id == view.status.id) continue;

@@ -17,7 +17,7 @@ std::optional<std::string> corruption_blocker(const Asked& own);
 // is a clause such as "n2 is unreachable". The other voters' states must have been verified at the
 // slot `since` or later. The function is pure.
 std::vector<std::string> find_stop_blockers(const Asked& view, std::uint64_t stopping,
-                                           std::uint64_t since);
+                                            std::uint64_t since);
 
 // Works like find_stop_blockers(), and also requires a quorum without the member.
 std::vector<std::string> find_outage_blockers(const Asked& own, std::uint64_t since);

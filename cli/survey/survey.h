@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "cli/client/endpoint.h"
-#include "cli/exit_code.h"
 #include "cli/client/failure.h"
+#include "cli/exit_code.h"
 #include "cli/survey/restart_queue.h"
 #include "doctor/member_status.h"
 
@@ -50,7 +50,7 @@ struct Survey {
     std::vector<Asked> asked{};
     bool is_by_socket_alone = false;  // No other endpoint was given, and no file of TLS.
     std::string cluster{};            // Its name in config.toml, if any.
-    RestartQueue turns{};                    // Only the doctor asks for them.
+    RestartQueue turns{};             // Only the doctor asks for them.
     // Where not all could be asked: who does not hear whom, as best() has been told.
     std::set<std::pair<std::uint64_t, std::uint64_t>> apart{};
     std::optional<std::size_t> alive_told{};  // Likewise: the voters that a member counts itself.

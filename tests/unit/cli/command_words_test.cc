@@ -2,9 +2,9 @@
 
 #include <sstream>
 
+#include "cli/common/text.h"
 #include "cli/exit_code.h"
 #include "cli/output/render.h"
-#include "cli/common/text.h"
 #include "tests/unit/cli/run.h"
 
 namespace gavel::cli {
@@ -20,7 +20,7 @@ CommandWords words_of(const std::vector<std::string>& arguments) {
     return words ? *words : CommandWords{.own = {words.error().text}};
 }
 
-TEST(CommandWords, EndAtTheMarkOfAChild) {
+TEST(CommandWords, EndAtTheSeparatorOfTheChildCommand) {
     const auto lock = words_of({"--endpoint", "a:1", "lock", "x", "--", "sh", "--", "-c"});
     EXPECT_THAT(lock.own, ElementsAre("--endpoint", "a:1", "lock", "x"));
     EXPECT_THAT(lock.command, ElementsAre("sh", "--", "-c"));
@@ -30,7 +30,7 @@ TEST(CommandWords, EndAtTheMarkOfAChild) {
     EXPECT_THAT(words_of({"wait", "lock", "a", "b"}).command, IsEmpty());
 }
 
-TEST(CommandWords, OfALockNeedNoMark) {
+TEST(CommandWords, OfALockNeedNoSeparator) {
     const auto lock =
         words_of({"lock", "--ttl", "5s", "a", "--shared", "-o", "json", "ls", "--ttl", "--help"});
 
@@ -38,12 +38,12 @@ TEST(CommandWords, OfALockNeedNoMark) {
     EXPECT_THAT(lock.command, ElementsAre("ls", "--ttl", "--help"));
 }
 
-TEST(CommandWords, RunNoProgramForWhoeverMeantLocks) {
+TEST(CommandWords, RunNoProgramIfTheUserMeantLocks) {
     EXPECT_THAT(run({"lock", "release", "true"}).err, HasSubstr("did you mean 'locks release'?"));
     EXPECT_THAT(words_of({"lock", "release", "--", "true"}).command, ElementsAre("true"));
 }
 
-TEST(CommandWords, HaveAliasesOnlyWhereACommandStands) {
+TEST(CommandWords, HaveAliasesOnlyInThePositionOfACommand) {
     EXPECT_THAT(words_of({"members", "remove", "list"}).own, ElementsAre("member", "rm", "list"));
     EXPECT_THAT(words_of({"set", "help", "del"}).own, ElementsAre("put", "help", "del"));
     EXPECT_THAT(words_of({"quota", "set"}).own, ElementsAre("quota", "set"));
@@ -79,7 +79,7 @@ TEST(NarrowTerminal, GetsEveryColumnInFurtherTables) {
     EXPECT_EQ(exact.str(), "KEY  VALUE         AUTHOR\na    a long value  ann\n");
 }
 
-TEST(NarrowTerminal, GetsHelpThatIsBrokenAtBlanks) {
+TEST(NarrowTerminal, GetsHelpThatIsWrappedAtSpaces) {
     EXPECT_EQ(wrapped("one two three\n  --flag   does a thing\n\n", 12),
               "one two\nthree\n  --flag\n      does a\n      thing\n\n");
     EXPECT_EQ(wrapped("  --a-very-long-flag and more\n", 4), "  --a-very-long-flag and more\n");

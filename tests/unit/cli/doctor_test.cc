@@ -2,8 +2,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "cli/exit_code.h"
 #include "cli/common/rfc3339.h"
+#include "cli/exit_code.h"
 #include "cli/survey/survey.h"
 #include "tests/unit/cli/fake_server.h"
 #include "tests/unit/cli/run.h"

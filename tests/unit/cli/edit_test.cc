@@ -13,8 +13,8 @@
 #include <sstream>
 
 #include "cli/common/content_type.h"
-#include "cli/files/edited_file.h"
 #include "cli/exit_code.h"
+#include "cli/files/edited_file.h"
 #include "tests/unit/cli/fake_server.h"
 #include "tests/unit/cli/run.h"
 

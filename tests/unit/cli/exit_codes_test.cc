@@ -20,7 +20,7 @@ FakeServer::Handler always(const FakeReply& reply) {
     return [reply](const FakeRequest&) { return reply; };
 }
 
-TEST(ExitCodes, AreDistinctOnlyForWhoeverAsks) {
+TEST(ExitCodes, AreDistinctOnlyOnRequest) {
     const std::vector<std::pair<FakeReply, int>> cases{
         {problem(400, "bad-name"), exit_invalid},
         {problem(507, "quota-exceeded"), exit_limit},
@@ -48,7 +48,7 @@ TEST(ExitCodes, DoNotTakeAnotherServerForAMissingKey) {
                                    ": the server at this address is not a Gavel member"));
 }
 
-TEST(ExitCodes, TellOfAWriteThatMayHaveBeenDone) {
+TEST(ExitCodes, ReportAWriteThatMayHaveBeenApplied) {
     const FakeServer server(always({.hang_up = true}));
     Client client({server.endpoint()});
 
@@ -68,7 +68,7 @@ TEST(ExitCodes, DoNotBelieveAProxyThatNothingWasDone) {
     EXPECT_EQ(distinct_exit_code(write.error()), exit_in_doubt);
 }
 
-TEST(FailedCall, TellsWhatAMemberSaidRatherThanWhatCameLast) {
+TEST(FailedCall, ReportsAMembersErrorRatherThanTheLastOne) {
     const FakeServer member(always(problem(503, "no-leader", {}, true)));
     const FakeServer silent(always({.silent = true}));
     Client client({member.endpoint(), test::closed_endpoint(), silent.endpoint()});

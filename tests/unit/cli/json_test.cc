@@ -17,7 +17,7 @@ using test::FakeServer;
 using test::run;
 using testing::HasSubstr;
 
-TEST(JsonOfTheService, KeepsEachNumberAsItWasWritten) {
+TEST(Json, KeepsEachNumberAsItWasWritten) {
     for (const std::string text :
          {"1e400", "-1E+400", "[0,-0,-0.0,1.0,1.10,1e2,1e-400]", "123456789012345678901234567890",
           R"({"a\"1e400":["1e400",{"b":-2e999,"c":{}},[]],"d":18446744073709551615})"}) {
@@ -27,7 +27,7 @@ TEST(JsonOfTheService, KeepsEachNumberAsItWasWritten) {
     EXPECT_EQ(write_json(parse_json(digits)), digits);
 }
 
-TEST(JsonOfTheService, IsLaidOutAlikeWhateverItsNumbersAre) {
+TEST(Json, IsLaidOutAlikeWhateverItsNumbersAre) {
     const std::string text = R"({"a":[1,{"b":{}}],"c":"é\n","d":[],"n":7})";
     std::string other = text;
     other.replace(other.find('7'), 1, "1e999");
@@ -38,7 +38,7 @@ TEST(JsonOfTheService, IsLaidOutAlikeWhateverItsNumbersAre) {
     EXPECT_EQ(write_json(parse_json(other), 2), expected);
 }
 
-TEST(JsonOfTheService, IsDiscardedWhenItIsNone) {
+TEST(Json, IsDiscardedWhenItIsInvalid) {
     for (const std::string text :
          {"", "<html>17</html>", "{\"a\":1e400", "[1-2]", "[1e400 2]", "01", "1e400e1", "\"a",
           "\"\\", "-", "-inf", "0x1p9999", "01e400", "-.5e400", "[1.e400]", "1e+"}) {
@@ -47,7 +47,7 @@ TEST(JsonOfTheService, IsDiscardedWhenItIsNone) {
     }
 }
 
-TEST(JsonOfTheService, IsReadByEachCommandWhateverItsNumbersAre) {
+TEST(Json, IsReadByEachCommandWhateverItsNumbersAre) {
     FakeServer server([](const FakeRequest& request) {
         const std::string value = R"("revision":5,"key":"a","value":{"n":1e400})";
         if (request.target.starts_with("/v1/watch")) {
@@ -71,7 +71,7 @@ TEST(JsonOfTheService, IsReadByEachCommandWhateverItsNumbersAre) {
     }
 }
 
-TEST(JsonOfTheService, HasNullAsAValueLikeAnyOther) {
+TEST(Json, HasNullAsAValueLikeAnyOther) {
     FakeServer server([](const FakeRequest& request) {
         const std::string value = R"("revision":5,"key":"a","value":null)";
         if (request.target.starts_with("/v1/watch")) {

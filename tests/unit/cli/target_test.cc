@@ -52,7 +52,7 @@ TEST(Target, FilesGoToTheirOwnClusterOnly) {
               "http://l1:7400 http://l2:1");
 }
 
-TEST(Target, AnEndpointNeedsNoSoundFile) {
+TEST(Target, AnEndpointNeedsNoValidFile) {
     EXPECT_EQ(chosen_by("broken", {.endpoints = {"f"}}), "http://f:7400");
     EXPECT_EQ(chosen_by("broken", {}, {.endpoints = {"v"}}), "http://v:7400");
     EXPECT_THAT(chosen_by("broken", {}), HasSubstr(":1: "));

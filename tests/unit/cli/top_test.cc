@@ -7,9 +7,9 @@
 #include <nlohmann/json.hpp>
 #include <thread>
 
+#include "cli/common/text.h"
 #include "cli/exit_code.h"
 #include "cli/process/signals.h"
-#include "cli/common/text.h"
 #include "tests/support/alarms.h"
 #include "tests/unit/cli/fake_server.h"
 #include "tests/unit/cli/run.h"

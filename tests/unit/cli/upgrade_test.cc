@@ -16,19 +16,19 @@ FakeReply as_an_old_member(const FakeRequest& /*request*/) {
     return {.status = 404, .body = R"({"code":"not-found"})"};
 }
 
-TEST(Upgrade, SaysThatOnlyOldMembersAnswer) {
+TEST(Upgrade, SaysThatOnlyOldMembersRespond) {
     FakeServer old(as_an_old_member);
     EXPECT_THAT(run({"upgrade"}, {old.endpoint()}).err, HasSubstr("support only format level 1"));
 }
 
-TEST(Upgrade, NamesTheEndpointsThatAreSilentBesideAnOldMember) {
+TEST(Upgrade, NamesTheUnresponsiveEndpointsWhenOnlyAnOldMemberResponds) {
     FakeServer old(as_an_old_member);
     const Endpoint closed = test::closed_endpoint();
     EXPECT_THAT(run({"upgrade"}, {closed, old.endpoint()}).err,
                 HasSubstr("version of gaveld; no response from " + closed.url()));
 }
 
-TEST(Upgrade, SaysThatARiseMayHaveBegunWhenAnAnswerWasLost) {
+TEST(Upgrade, SaysThatItMayHaveStartedWhenAResponseWasLost) {
     FakeServer old(as_an_old_member);
     FakeServer lost([asked = 0](const FakeRequest& /*request*/) mutable {
         return ++asked == 1 ? FakeReply{.hang_up = true} : test::problem(409, "upgrade-blocked");

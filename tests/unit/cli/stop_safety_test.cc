@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 
-#include "cli/survey/stop_safety.h"
 #include "cli/doctor/restart_diagnosis.h"
+#include "cli/survey/stop_safety.h"
 #include "tests/support/alarms.h"
 #include "tests/unit/cli/surveyed.h"
 
@@ -22,14 +22,14 @@ Asked compared_view(std::size_t members = 3) {
     return view;
 }
 
-TEST(ObstaclesToStop, AreNoneWhenAllOtherVotersWereComparedSince) {
+TEST(StopBlockers, AreNoneWhenAllOtherVotersWereComparedSince) {
     Asked view = compared_view();
     view.members.push_back({.id = 4, .name = "a-learner-that-is-away"});
 
     EXPECT_THAT(find_stop_blockers(view, 1, 100), IsEmpty());
 }
 
-TEST(ObstaclesToStop, CountNoComparisonFromBeforeTheTurn) {
+TEST(StopBlockers, CountNoComparisonFromBeforeTheLockWasAcquired) {
     Asked view = compared_view();
     view.members[2].compared = 99;
 
@@ -37,7 +37,7 @@ TEST(ObstaclesToStop, CountNoComparisonFromBeforeTheTurn) {
                 ElementsAre("n3 has not had its state verified yet"));
 }
 
-TEST(ObstaclesToStop, AwaitNoComparisonWithAProgramOfLevel1) {
+TEST(StopBlockers, NeedNoComparisonWithAMemberAtLevel1) {
     Asked view = compared_view();
     view.members[2].compared = 0;
     view.members[2].newest_level = 1;
@@ -45,7 +45,7 @@ TEST(ObstaclesToStop, AwaitNoComparisonWithAProgramOfLevel1) {
     EXPECT_THAT(find_stop_blockers(view, 1, 100), IsEmpty());
 }
 
-TEST(ObstaclesToStop, NameEachVoterThatIsNotWell) {
+TEST(StopBlockers, NameEachVoterThatIsUnhealthy) {
     Asked view = compared_view(5);
     view.members[1].last_contact = std::chrono::seconds(3);
     view.members[2].lag = KnownMember::lag_limit + 1;
@@ -60,7 +60,7 @@ TEST(ObstaclesToStop, NameEachVoterThatIsNotWell) {
                             "n1 is not ready", "a membership change is in progress"));
 }
 
-TEST(ObstaclesToStop, NameTheDiskOfTheMemberThatWasAskedUnlessThatOneStops) {
+TEST(StopBlockers, NameTheDiskOfTheMemberThatWasAskedUnlessThatOneStops) {
     Asked view = compared_view();
     view.status.alarms = {make_alarm(AlarmCode::disk_stalled)};
 
@@ -68,7 +68,7 @@ TEST(ObstaclesToStop, NameTheDiskOfTheMemberThatWasAskedUnlessThatOneStops) {
     EXPECT_THAT(find_stop_blockers(view, 1, 100), IsEmpty());
 }
 
-TEST(ObstaclesToStop, IncludeABrokenLinkOnlyForAThirdVoter) {
+TEST(StopBlockers, IncludeABrokenLinkOnlyForAThirdVoter) {
     Asked view = compared_view();
     view.members[2].unheard_by = {2};
 
@@ -79,7 +79,7 @@ TEST(ObstaclesToStop, IncludeABrokenLinkOnlyForAThirdVoter) {
     EXPECT_THAT(find_stop_blockers(view, 1, 100), IsEmpty());
 }
 
-TEST(ObstaclesToStayAway, IncludeTheLackOfAMajorityWithoutTheMember) {
+TEST(OutageBlockers, IncludeTheLossOfQuorumWithoutTheMember) {
     const auto lack = ElementsAre("there is no quorum without n1");
 
     EXPECT_THAT(find_outage_blockers(compared_view(1), 100), lack);
@@ -87,7 +87,7 @@ TEST(ObstaclesToStayAway, IncludeTheLackOfAMajorityWithoutTheMember) {
     EXPECT_THAT(find_outage_blockers(compared_view(3), 100), IsEmpty());
 }
 
-TEST(RestartDiagnosis, WarnsOfARestartOnlyOnceItIsOverdueAndTheMemberIsAway) {
+TEST(RestartDiagnosis, WarnsOfARestartOnlyOnceItIsOverdueAndTheMemberIsDown) {
     using namespace std::chrono_literals;
     Survey survey = test::healthy();
     survey.turns = {.holder = RestartQueue::Entry{"s7", "restart of n2"},
