@@ -4,13 +4,13 @@
 
 #include "persistence/failure.h"
 #include "persistence/folder.h"
-#include "persistence/log/log_tables.h"
 #include "persistence/lmdb/owner.h"
+#include "persistence/log/log_tables.h"
 
 namespace gavel::persistence {
 
-Result<Glance, StorageError> glance_at(const std::filesystem::path& folder) {
-    constexpr MDB_dbi tables_of_log_max = 8;
+Result<DirectorySummary, StorageError> inspect_directory(const std::filesystem::path& folder) {
+    constexpr MDB_dbi table_count_max = 8;
     const StorageError no_member{.what = "no Gavel data found", .nothing_there = true};
     if (lacks_environment(folder, "log")) return in(folder, no_member);
     // Without the lock file no member is running, and LMDB would create one that the next member
@@ -20,7 +20,7 @@ Result<Glance, StorageError> glance_at(const std::filesystem::path& folder) {
     const Writer writer = exists(folder / "log/lock.mdb", ignored) ? Writer::may_run : Writer::none;
     try {
         const auto environment =
-            lmdb::Environment::read_only((folder / "log").string(), tables_of_log_max, writer);
+            lmdb::Environment::read_only((folder / "log").string(), table_count_max, writer);
         lmdb::Transaction transaction(environment, lmdb::Transaction::Kind::read);
         if (is_blank(transaction)) return in(folder, no_member);
         auto identity = read_owner(transaction);
@@ -28,7 +28,7 @@ Result<Glance, StorageError> glance_at(const std::filesystem::path& folder) {
         const auto others =
             LogTables::Handles::open(transaction, 0).marks(*identity).acquaintances(transaction);
         if (!others) return in(folder, others.error());
-        return Glance{std::move(*identity), !others->empty()};
+        return DirectorySummary{std::move(*identity), !others->empty()};
     } catch (const DiskError& error) {
         return in(folder, {explain("log", error)});
     }

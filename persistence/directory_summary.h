@@ -8,13 +8,13 @@
 
 namespace gavel::persistence {
 
-struct Glance {
+struct DirectorySummary {
     Identity identity{};
-    bool has_met_others{};
+    bool knows_peers{};
 };
 
 // Reads the owner of a data directory, even while a member runs in it. Rejects a format level that
 // this program does not support.
-Result<Glance, StorageError> glance_at(const std::filesystem::path& folder);
+Result<DirectorySummary, StorageError> inspect_directory(const std::filesystem::path& folder);
 
 }  // namespace gavel::persistence

@@ -10,16 +10,16 @@
 namespace gavel::persistence {
 namespace {
 
-constexpr std::chrono::milliseconds shortest_room_pause{100};
-constexpr std::chrono::nanoseconds longest_room_pause = std::chrono::seconds(5);
+constexpr std::chrono::milliseconds retry_pause_min{100};
+constexpr std::chrono::nanoseconds retry_pause_max = std::chrono::seconds(5);
 
 }  // namespace
 
-std::chrono::nanoseconds RoomWait::pause_after(std::chrono::nanoseconds try_in_vain) {
-    return std::min(shortest_room_pause + 4 * try_in_vain, longest_room_pause);
+std::chrono::nanoseconds DiskFullRetry::pause_after(std::chrono::nanoseconds failed_attempt) {
+    return std::min(retry_pause_min + 4 * failed_attempt, retry_pause_max);
 }
 
-bool RoomWait::found_room(const std::function<void()>& write) const {
+bool DiskFullRetry::try_write(const std::function<void()>& write) const {
     try {
         write();
         return true;
@@ -29,23 +29,23 @@ bool RoomWait::found_room(const std::function<void()>& write) const {
     }
 }
 
-bool RoomWait::try_once(const std::function<void()>& write) {
-    RoomWait patient;
-    patient.allow(true);
-    return patient.found_room(write);
+bool DiskFullRetry::try_once(const std::function<void()>& write) {
+    DiskFullRetry retry;
+    retry.allow(true);
+    return retry.try_write(write);
 }
 
-void RoomWait::run(const std::function<void()>& write) {
+void DiskFullRetry::run(const std::function<void()>& write) {
     run_within(std::chrono::steady_clock::duration::max(), write);
 }
 
-bool RoomWait::run_within(std::chrono::steady_clock::duration patience,
-                          const std::function<void()>& write) {
+bool DiskFullRetry::run_within(std::chrono::steady_clock::duration timeout,
+                               const std::function<void()>& write) {
     using Clock = std::chrono::steady_clock;
     for (std::optional<Clock::time_point> waits_since;;) {
         const auto began = Clock::now();
-        const bool is_written = found_room(write);
-        if (is_written || (waits_since && began - *waits_since >= patience)) {
+        const bool is_written = try_write(write);
+        if (is_written || (waits_since && began - *waits_since >= timeout)) {
             if (waits_since) --waiting_;
             return is_written;
         }
@@ -54,8 +54,7 @@ bool RoomWait::run_within(std::chrono::steady_clock::duration patience,
             ++waiting_;
         }
         const auto again_at = Clock::now() + pause_after(Clock::now() - began);
-        while (allowed_ && Clock::now() < again_at)
-            std::this_thread::sleep_for(shortest_room_pause);
+        while (allowed_ && Clock::now() < again_at) std::this_thread::sleep_for(retry_pause_min);
     }
 }
 

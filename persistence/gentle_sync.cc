@@ -44,8 +44,8 @@ GentleSync::~GentleSync() { syncs_gently = false; }
 // NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name)
 extern "C" int fdatasync(int file) {
     using namespace gavel::persistence;  // NOLINT(google-build-using-namespace)
-    static const auto of_the_system = reinterpret_cast<int (*)(int)>(  // NOLINT
+    static const auto system_fdatasync = reinterpret_cast<int (*)(int)>(  // NOLINT
         ::dlsym(RTLD_NEXT, "fdatasync"));
     if (syncs_gently && !write_in_slices(file)) return -1;
-    return of_the_system(file);
+    return system_fdatasync(file);
 }

@@ -46,7 +46,7 @@ Result<LogRemains, StorageError> open_log(const fs::path& folder) {
     const fs::path place = folder / log_name;
     try {
         auto environment = lmdb::Environment::read_only(place.string(), tables_max);
-        if (auto error = fault_of_file(place / "data.mdb")) return in(place, *error);
+        if (auto error = validate_file_pages(place / "data.mdb")) return in(place, *error);
         Transaction transaction(environment, Transaction::Kind::read);
         if (is_blank(transaction)) return in(folder, {"no Gavel data found", true});
         auto identity = read_owner(transaction);

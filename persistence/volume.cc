@@ -16,13 +16,13 @@ namespace {
 constexpr std::uint64_t log_reserve_bytes = 32ULL << 20;
 
 // A failure is ignored here. Such a disk also fails its next write, which terminates the process.
-struct stat facts_of(int file) {
-    struct stat facts {};
-    if (::fstat(file, &facts) != 0) facts.st_nlink = 1;
-    return facts;
+struct stat stat_of(int file) {
+    struct stat info {};
+    if (::fstat(file, &info) != 0) info.st_nlink = 1;
+    return info;
 }
 
-bool leads_elsewhere(int folder, const char* name, int file) {
+bool is_moved_or_deleted(int folder, const char* name, int file) {
     struct stat named {};
     struct stat opened {};
     if (::fstatat(folder, name, &named, 0) != 0) return errno == ENOENT;
@@ -33,14 +33,14 @@ bool leads_elsewhere(int folder, const char* name, int file) {
 }  // namespace
 
 std::uint64_t allocated_bytes(int file) {
-    return static_cast<std::uint64_t>(facts_of(file).st_blocks) * S_BLKSIZE;
+    return static_cast<std::uint64_t>(stat_of(file).st_blocks) * S_BLKSIZE;
 }
 
-std::uint64_t device_of(int file) { return facts_of(file).st_dev; }
+std::uint64_t device_of(int file) { return stat_of(file).st_dev; }
 
-bool has_no_name(int file) { return facts_of(file).st_nlink == 0; }
+bool is_unlinked(int file) { return stat_of(file).st_nlink == 0; }
 
-Space::OfFile space_beside(int file, std::uint64_t file_bytes) {
+Space::OfFile measure_space(int file, std::uint64_t file_bytes) {
     Space::OfFile space{.file_bytes = file_bytes};
     struct statvfs volume {};
     if (::fstatvfs(file, &volume) == 0 && volume.f_blocks != 0) {
@@ -64,17 +64,17 @@ Volume::~Volume() {
 }
 
 // The next start also misses a file that was moved, or that survives only as a hard link elsewhere.
-bool Volume::lacks_a_name() const {
-    return journal_.has_lost_its_name(folder_, "log/journal") ||
-           log_.has_lost_its_name(folder_, "log/data.mdb") ||
-           leads_elsewhere(folder_, "state", state_folder_);
+bool Volume::has_missing_path() const {
+    return journal_.is_missing_at(folder_, "log/journal") ||
+           log_.is_missing_at(folder_, "log/data.mdb") ||
+           is_moved_or_deleted(folder_, "state", state_folder_);
 }
 
 Space Volume::look(const Space::OfState& state) const {
     return {.log = log_.space(),
             .state = state.space,
             .is_one_volume = log_.device() == state.device,
-            .lost_a_file = has_lost_the_log() || lacks_a_name() || state.lost_a_file};
+            .lost_a_file = has_lost_the_log() || has_missing_path() || state.lost_a_file};
 }
 
 void Volume::reserve_for_log(std::uint64_t bytes_max) {
@@ -89,15 +89,15 @@ VolumeFile::VolumeFile(const std::filesystem::path& path)
 VolumeFile::~VolumeFile() { ::close(file_); }
 
 Space::OfFile VolumeFile::space() const {
-    return space_beside(file_, std::max(size(), allocated_bytes(file_)));
+    return measure_space(file_, std::max(size(), allocated_bytes(file_)));
 }
 
-bool VolumeFile::has_lost_its_name(int folder, const char* name) const {
-    return leads_elsewhere(folder, name, file_);
+bool VolumeFile::is_missing_at(int folder, const char* name) const {
+    return is_moved_or_deleted(folder, name, file_);
 }
 
 std::uint64_t VolumeFile::size() const {
-    return static_cast<std::uint64_t>(facts_of(file_).st_size);
+    return static_cast<std::uint64_t>(stat_of(file_).st_size);
 }
 
 void VolumeFile::reserve(std::uint64_t ahead, std::uint64_t bytes_max) {

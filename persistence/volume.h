@@ -31,8 +31,8 @@ struct Space {
 // These functions take the descriptor of an open file or folder.
 std::uint64_t allocated_bytes(int file);
 std::uint64_t device_of(int file);
-bool has_no_name(int file);
-Space::OfFile space_beside(int file, std::uint64_t file_bytes);
+bool is_unlinked(int file);
+Space::OfFile measure_space(int file, std::uint64_t file_bytes);
 
 // Measures a growing file and its volume, and reserves space after the file's end.
 class VolumeFile {
@@ -45,8 +45,8 @@ public:
     Space::OfFile space() const;
     std::uint64_t size() const;
     std::uint64_t device() const { return device_of(file_); }
-    bool is_removed() const { return has_no_name(file_); }
-    bool has_lost_its_name(int folder, const char* name) const;
+    bool is_removed() const { return is_unlinked(file_); }
+    bool is_missing_at(int folder, const char* name) const;
     // Reserves up to `ahead` bytes after the end, without exceeding `bytes_max` in total. This has
     // no effect if the file system cannot reserve space.
     void reserve(std::uint64_t ahead, std::uint64_t bytes_max);
@@ -73,7 +73,7 @@ public:
     void reserve_for_log(std::uint64_t bytes_max);
 
 private:
-    bool lacks_a_name() const;
+    bool has_missing_path() const;
 
     VolumeFile journal_;
     VolumeFile log_;

@@ -11,59 +11,59 @@ namespace {
 
 // This size needs few wake-ups, and the rows are still in the processor's cache when they are
 // taken.
-constexpr std::size_t relayed_at_once = 2'048;
+constexpr std::size_t pipeline_batch_rows = 2'048;
 
 }  // namespace
 
-void RowRelay::run(const std::function<void(RowRelay&)>& read,
-                   const std::function<void(Item&)>& take) {
-    RowRelay relay;
+void RowPipeline::run(const std::function<void(RowPipeline&)>& read,
+                      const std::function<void(Item&)>& take) {
+    RowPipeline pipeline;
     auto reader = std::async(std::launch::async, [&] {
-        name_thread("gaveld-load");
+        set_thread_name("gaveld-load");
         try {
-            read(relay);
-            relay.hand_over();
+            read(pipeline);
+            pipeline.flush();
         } catch (...) {
-            relay.end(relay.reader_has_ended_);
+            pipeline.end(pipeline.reader_is_done_);
             throw;
         }
-        relay.end(relay.reader_has_ended_);
+        pipeline.end(pipeline.reader_is_done_);
     });
     try {
-        for (Batch batch; relay.receive(batch);) {
+        for (Batch batch; pipeline.receive(batch);) {
             for (Item& item : batch) take(item);
         }
     } catch (...) {
-        relay.end(relay.taker_has_ended_);
+        pipeline.end(pipeline.consumer_is_done_);
         throw;
     }
     reader.get();
 }
 
-void RowRelay::add(Item item) {
+void RowPipeline::add(Item item) {
     filling_.push_back(std::move(item));
-    if (filling_.size() >= relayed_at_once) hand_over();
+    if (filling_.size() >= pipeline_batch_rows) flush();
 }
 
-void RowRelay::hand_over() {
+void RowPipeline::flush() {
     std::unique_lock lock(mutex_);
-    changed_.wait(lock, [this] { return ready_.empty() || taker_has_ended_; });
+    changed_.wait(lock, [this] { return ready_.empty() || consumer_is_done_; });
     std::swap(ready_, filling_);
     lock.unlock();
     changed_.notify_all();
     filling_.clear();
 }
 
-void RowRelay::end(bool& side) {
+void RowPipeline::end(bool& side) {
     const std::lock_guard lock(mutex_);
     side = true;
     changed_.notify_all();
 }
 
-bool RowRelay::receive(Batch& batch) {
+bool RowPipeline::receive(Batch& batch) {
     batch.clear();
     std::unique_lock lock(mutex_);
-    changed_.wait(lock, [this] { return !ready_.empty() || reader_has_ended_; });
+    changed_.wait(lock, [this] { return !ready_.empty() || reader_is_done_; });
     std::swap(ready_, batch);
     lock.unlock();
     changed_.notify_all();

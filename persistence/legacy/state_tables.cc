@@ -1,7 +1,5 @@
 #include "persistence/legacy/state_tables.h"
 
-#include <sys/stat.h>
-
 #include <algorithm>
 #include <array>
 #include <mutex>
@@ -10,21 +8,19 @@
 
 #include "base/invariant.h"
 #include "persistence/failure.h"
-#include "persistence/lmdb/file_pages.h"
-#include "persistence/folder.h"
 #include "persistence/gentle_sync.h"
+#include "persistence/legacy/row_pipeline.h"
+#include "persistence/legacy/table_layout.h"
 #include "persistence/lmdb/owner.h"
 #include "persistence/lmdb/record.h"
 #include "persistence/lmdb/record_table.h"
-#include "persistence/state/row_prefetch.h"
-#include "persistence/legacy/row_pipeline.h"
 #include "persistence/lmdb/search_check.h"
+#include "persistence/state/row_prefetch.h"
 #include "proto/codec.h"
 
 namespace gavel::persistence {
 namespace {
 
-namespace fs = std::filesystem;
 using lmdb::Transaction;
 using statemachine::Globals;
 using statemachine::Revision;
@@ -32,38 +28,8 @@ using statemachine::Row;
 using statemachine::RowValue;
 using statemachine::Table;
 
-constexpr const char* state_environment = "state";
-constexpr MDB_dbi state_tables_max = 16;
-
 constexpr std::string_view globals_key = "globals";
 constexpr std::string_view replaced_key = "replaced";
-
-// Tables of rows, in the order of their numbers.
-struct RowTable {
-    Table table{};
-    const char* name{};
-    statemachine::FormatLevel level = statemachine::first_level;
-};
-constexpr std::array row_tables{RowTable{Table::sessions, "sessions"},
-                                RowTable{Table::locks, "locks"},
-                                RowTable{Table::waiters, "waiters"},
-                                RowTable{Table::keys, "keys"},
-                                RowTable{Table::history, "history"},
-                                RowTable{Table::requests, "requests"},
-                                RowTable{Table::idempotency, "idempotency"},
-                                RowTable{Table::versions, "versions"},
-                                RowTable{Table::schemas, "schemas"},
-                                RowTable{Table::quotas, "quotas"},
-                                RowTable{Table::holders, "holders"},
-                                RowTable{Table::access, "access", statemachine::access_level},
-                                RowTable{Table::delays, "delays", statemachine::consul_level},
-                                RowTable{Table::writes, "writes", statemachine::sequence_level}};
-// A later level's table is made with its first row, or with that of a table behind it: an older
-// program would ignore it and leave it stale.
-constexpr auto first_row_tables = static_cast<std::size_t>(
-    std::ranges::count(row_tables, statemachine::first_level, &RowTable::level));
-// Whoever reads a state piece by piece goes on behind the last row that he has.
-static_assert(std::ranges::is_sorted(row_tables, {}, &RowTable::table));
 
 std::size_t index_of(Table table) {
     for (std::size_t i = 0; i < row_tables.size(); ++i) {
@@ -71,16 +37,6 @@ std::size_t index_of(Table table) {
     }
     invariant_broken("every row belongs to a known table", __FILE__, __LINE__);
 }
-
-struct Tables {
-    MDB_dbi meta{};
-    MDB_dbi pieces{};
-    std::array<MDB_dbi, row_tables.size()> rows{};
-    std::size_t count = first_row_tables;  // Of those that are there.
-
-    std::span<const MDB_dbi> present() const { return std::span(rows).first(count); }
-    bool operator==(const Tables&) const = default;
-};
 
 // `replaced` need not be there, so it would vanish under a damaged key.
 bool has_stray_key(const Transaction& transaction, const RecordTable& meta) {
@@ -94,14 +50,10 @@ bool has_stray_key(const Transaction& transaction, const RecordTable& meta) {
     return false;
 }
 
-Tables open_tables(Transaction& transaction, unsigned flags) {
-    Tables tables{.meta = transaction.own_table("meta", flags),
-                  .pieces = RecordTable::open_pieces(transaction, flags)};
-    while (tables.count < row_tables.size() && transaction.has_table(row_tables[tables.count].name))
-        ++tables.count;
-    for (std::size_t i = 0; i < tables.count; ++i) {
-        tables.rows[i] = transaction.own_table(row_tables[i].name, flags);
-    }
+StateTableHandles open_tables(const lmdb::Environment& environment) {
+    Transaction transaction(environment, Transaction::Kind::read);
+    const auto tables = StateTableHandles::open(transaction, 0);
+    transaction.commit();  // Keeps the tables open.
     return tables;
 }
 
@@ -130,17 +82,16 @@ private:
 }  // namespace
 
 struct StateTables::Impl {
-    Impl(lmdb::Environment opened, Tables of, Identity whose, RoomWait& waiting)
-        : environment(std::move(opened)),
-          tables(of),
-          owner(std::move(whose)),
-          meta(environment, tables.meta, tables.pieces, owner_of(owner), "meta"),
-          room_wait(waiting) {
+    explicit Impl(StateEnvironment& opened)
+        : state(opened),
+          environment(*opened.handle()),
+          tables(open_tables(environment)),
+          meta(environment, tables.meta, tables.pieces, owner_of(state.owner()), "meta") {
         for (std::size_t i = 0; i < tables.count; ++i) make_record_table(i);
     }
 
     void make_record_table(std::size_t index) {
-        rows[index].emplace(environment, tables.rows[index], tables.pieces, owner_of(owner),
+        rows[index].emplace(environment, tables.rows[index], tables.pieces, owner_of(state.owner()),
                             row_tables[index].name);
     }
     void make_table_for(std::span<const Row> changed);
@@ -150,121 +101,31 @@ struct StateTables::Impl {
     void write_table(Transaction& transaction, std::span<const Row> changed);
     Result<std::optional<Globals>, StorageError> read_globals(const Transaction& transaction) const;
     std::optional<StorageError> read_rows(const Transaction& transaction, Table table,
-                                          RowRelay& relay) const;
+                                          RowPipeline& relay) const;
 
-    lmdb::Environment environment;
-    const std::uint64_t map_bytes = environment.map_bytes();
+    StateEnvironment& state;
+    lmdb::Environment& environment;
     std::mutex reopening;  // Held while another thread begins or ends a transaction.
-    Tables tables;
-    Identity owner;
+    StateTableHandles tables;
     RecordTable meta;
     std::array<std::optional<RecordTable>, row_tables.size()> rows{};
     CommitsRead snapshots{};
-    RoomWait& room_wait;
     std::uint64_t written_bytes = 0;  // Of pages, about, since the environment was opened.
     bool has_committed = false;       // At the last try of this run.
 };
 
-namespace {
-
-std::optional<StorageError> fault_in(const fs::path& place) {
-    const auto error = fault_of_file(place / "data.mdb");
-    return error ? std::optional(in(place, *error)) : std::nullopt;
+StateTables::StateTables(StateEnvironment& environment)
+    : impl_(std::make_unique<Impl>(environment)) {
+    if (!environment.is_read_only())
+        file_ = std::make_unique<VolumeFile>(environment.path() / "data.mdb");
 }
 
-StorageError state_refusal(const fs::path& place, const DiskError& error) {
-    if (error.code == MDB_NOTFOUND || error.code == MDB_INVALID || error.code == MDB_INCOMPATIBLE) {
-        return in(place, {"not a Gavel state: its tables were not written by gaveld"});
-    }
-    return in(place, {explain(state_environment, error)});
-}
-
-}  // namespace
-
-Result<StateTables, StorageError> StateTables::open_to_read(const fs::path& place,
-                                                            RoomWait& room_wait) {
-    if (lacks_environment(place.parent_path(), place.filename().c_str())) {
-        return in(place, {"no state found", true});
-    }
-    try {
-        auto environment = lmdb::Environment::read_only(place.string(), state_tables_max);
-        if (const auto error = fault_in(place)) return *error;
-        Transaction transaction(environment, Transaction::Kind::read);
-        if (is_blank(transaction)) return in(place, {"no state found", true});
-        auto owner = read_owner(transaction);
-        if (!owner) return in(place, owner.error());
-        const Tables tables = open_tables(transaction, 0);
-        transaction.commit();  // Keeps the tables open.
-        return StateTables(
-            std::make_unique<Impl>(std::move(environment), tables, std::move(*owner), room_wait));
-    } catch (const DiskError& error) {
-        return state_refusal(place, error);
-    }
-}
-
-Result<StateTables, StorageError> StateTables::open(const fs::path& place, const Identity& whose,
-                                                    std::uint64_t map_bytes, RoomWait& room_wait) {
-    const bool made = has_environment(place.parent_path(), place.filename().c_str());
-    if (auto error = make_folder(place)) return *error;
-    try {
-        lmdb::Environment environment(place.string(), map_bytes, state_tables_max);
-        if (made) {
-            if (const auto error = fault_in(place)) return *error;
-        }
-        Transaction transaction(environment, Transaction::Kind::write);
-        if (is_blank(transaction)) {
-            write_owner(transaction, open_tables(transaction, MDB_CREATE).meta, whose);
-        }
-        const auto owner = read_owner(transaction);
-        if (!owner) return in(place, owner.error());
-        const Tables tables = open_tables(transaction, 0);
-        if (*owner != whose) {
-            return in(place, {.what = "belongs to member '" + owner->name + "' of cluster " +
-                                      owner->cluster_id +
-                                      ", but the log in the same data directory does not",
-                              .is_of_another = true});
-        }
-        transaction.commit();
-        if (auto error = sync_folder(place)) return *error;
-        return StateTables(
-            std::make_unique<Impl>(std::move(environment), tables, whose, room_wait));
-    } catch (const DiskError& error) {
-        return state_refusal(place, error);
-    }
-}
-
-bool StateTables::make_empty(const fs::path& place, const Identity& owner,
-                             statemachine::FormatLevel level) {
-    constexpr std::uint64_t map_bytes = 1U << 20U;
-    // Not the folders above it: somebody may have removed the data directory.
-    if (::mkdir(place.c_str(), S_IRWXU) != 0) return false;
-    try {
-        const lmdb::Environment environment(place.string(), map_bytes, state_tables_max);
-        Transaction transaction(environment, Transaction::Kind::write);
-        const MDB_dbi meta = open_tables(transaction, MDB_CREATE).meta;
-        write_owner(transaction, meta, owner);
-        raise_level(transaction, meta, level);
-        transaction.commit();
-        return true;
-    } catch (const DiskError& error) {
-        // Or connections have taken the descriptors for a while.
-        if (error.code != ENOENT && error.code != EMFILE && error.code != ENFILE) throw;
-        return false;
-    }
-}
-
-StateTables::StateTables(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 StateTables::~StateTables() = default;
-StateTables::StateTables(StateTables&&) noexcept = default;
-StateTables& StateTables::operator=(StateTables&&) noexcept = default;
-
-const Identity& StateTables::owner() const { return impl_->owner; }
-std::uint64_t StateTables::map_bytes() const { return impl_->map_bytes; }
 
 void StateTables::commit(std::span<const Row> rows, const Globals& globals,
-                         const std::function<void()>& between) {
+                         const YieldHook& yield) {
     try {
-        impl_->room_wait.run([&] {
+        impl_->state.retry().run([&] {
             // The last run may have ended right after replace() had written. open() cannot see to
             // that: a state that is refused afterwards must stay as it was. A commit that lacked
             // room needs the pages that the last one gave free, too.
@@ -276,7 +137,7 @@ void StateTables::commit(std::span<const Row> rows, const Globals& globals,
             for (std::size_t at = 0; at < rows.size(); at += rows_at_once) {
                 impl_->write(transaction,
                              rows.subspan(at, std::min(rows_at_once, rows.size() - at)));
-                between();
+                yield();
             }
             impl_->meta.put(transaction, globals_key, proto::encode(globals));
             raise_level(transaction, impl_->tables.meta, globals.level);
@@ -286,9 +147,10 @@ void StateTables::commit(std::span<const Row> rows, const Globals& globals,
             transaction.commit();
             impl_->has_committed = true;
         });
+        impl_->state.reload_mark();
         impl_->free_memory();
     } catch (const DiskError& error) {
-        end_process(state_environment, error);
+        end_process(StateEnvironment::name, error);
     }
 }
 
@@ -297,28 +159,7 @@ void StateTables::release_pages() {
     try {
         impl_->free_memory();
     } catch (const DiskError& error) {
-        end_process(state_environment, error);
-    }
-}
-
-void StateTables::mark(statemachine::FormatLevel level) {
-    try {
-        impl_->room_wait.run([&] {
-            Transaction transaction(impl_->environment, Transaction::Kind::write);
-            raise_level(transaction, impl_->tables.meta, level);
-            transaction.commit();
-        });
-    } catch (const DiskError& error) {
-        end_process(state_environment, error);
-    }
-}
-
-statemachine::FormatLevel StateTables::marked() const {
-    try {
-        const Transaction transaction(impl_->environment, Transaction::Kind::read);
-        return read_level(transaction, impl_->tables.meta);
-    } catch (const DiskError& error) {
-        end_process(state_environment, error);
+        end_process(StateEnvironment::name, error);
     }
 }
 
@@ -328,13 +169,11 @@ void StateTables::Impl::free_memory() {
     constexpr std::uint64_t kept_bytes_max = 16 << 20;
     const std::lock_guard guard(reopening);
     if (written_bytes < kept_bytes_max || snapshots.oldest() ||
-        !environment.reopen(state_tables_max))
+        !environment.reopen(StateEnvironment::tables_max))
         return;
     written_bytes = 0;
-    Transaction transaction(environment, Transaction::Kind::read);
-    invariant(open_tables(transaction, 0) == tables,
+    invariant(open_tables(environment) == tables,
               "tables that are opened in one order get the same handles");
-    transaction.commit();
 }
 
 // By a commit of its own, so that readers on other threads find either both handle and table, or
@@ -399,21 +238,21 @@ bool StateTables::has_state() const {
     }
 }
 
-Result<std::optional<Globals>, StorageError> StateTables::load(const TakeReady& take) const {
+Result<std::optional<Globals>, StorageError> StateTables::load(const RowBatchSink& take) {
     try {
         const Transaction transaction(impl_->environment, Transaction::Kind::read);
         if (has_stray_key(transaction, impl_->meta)) throw DiskError{"find a row", MDB_CORRUPTED};
         auto globals = impl_->read_globals(transaction);
         if (!globals || !*globals) return globals;
         std::optional<StorageError> error;
-        const auto read = [&](RowRelay& relay) {
+        const auto read = [&](RowPipeline& relay) {
             for (const auto& each : std::span(row_tables).first(impl_->tables.count)) {
                 if (!error) error = impl_->read_rows(transaction, each.table, relay);
             }
         };
         constexpr std::size_t portion_rows = 4'096;
-        statemachine::ReadyRows portion;
-        RowRelay::run(read, [&](RowRelay::Item& item) {
+        statemachine::PreparedRows portion;
+        RowPipeline::run(read, [&](RowPipeline::Item& item) {
             std::visit([&portion](auto& row) { portion.add(std::move(row)); }, item);
             if (portion.size() == portion_rows) take(std::exchange(portion, {}));
         });
@@ -423,7 +262,7 @@ Result<std::optional<Globals>, StorageError> StateTables::load(const TakeReady& 
             throw DiskError{"find a row", MDB_CORRUPTED};
         return globals;
     } catch (const DiskError& error) {
-        return StorageError{explain(state_environment, error)};
+        return StorageError{explain(StateEnvironment::name, error)};
     }
 }
 
@@ -443,7 +282,7 @@ Result<std::optional<Globals>, StorageError> StateTables::Impl::read_globals(
 }
 
 std::optional<StorageError> StateTables::Impl::read_rows(const Transaction& transaction,
-                                                         Table table, RowRelay& relay) const {
+                                                         Table table, RowPipeline& relay) const {
     const std::size_t index = index_of(table);
     SearchCheck search(transaction, tables.rows[index]);
     lmdb::Cursor cursor(transaction, tables.rows[index]);
@@ -458,7 +297,7 @@ std::optional<StorageError> StateTables::Impl::read_rows(const Transaction& tran
             stays && table == Table::keys ? proto::view_key_row(*payload) : std::nullopt;
         if (view && view->key == item->key) {
             relay.add(*view);
-            search.show(*item);
+            search.add(*item);
             continue;
         }
         auto value = payload ? proto::decode_row(table, *payload)
@@ -470,7 +309,7 @@ std::optional<StorageError> StateTables::Impl::read_rows(const Transaction& tran
                 "' is corrupt; remove this member and rejoin it with an empty data directory"};
         }
         relay.add(Row{{table, std::string(item->key)}, std::move(*value)});
-        search.show(*item);
+        search.add(*item);
     }
     // Or later commits would put rows beside those that they are to replace.
     if (!search.has_passed()) throw DiskError{"find a row", MDB_CORRUPTED};
@@ -488,9 +327,10 @@ void StateTables::Impl::pass_a_commit() const {
     transaction.commit();
 }
 
-void StateTables::replace(std::span<const Row> rows, const Globals& globals) {
+bool StateTables::replace_within(std::chrono::steady_clock::duration /*timeout*/,
+                                 std::span<const Row> rows, const Globals& globals) {
     try {
-        impl_->room_wait.run([&] {
+        impl_->state.retry().run([&] {
             impl_->pass_a_commit();  // Beside the old state the new one may need every page.
             impl_->make_table_for(rows);
             Transaction transaction(impl_->environment, Transaction::Kind::write);
@@ -506,10 +346,12 @@ void StateTables::replace(std::span<const Row> rows, const Globals& globals) {
             transaction.commit();
         });
         // The next commit needs the pages of the old state.
-        impl_->room_wait.run([&] { impl_->pass_a_commit(); });
+        impl_->state.retry().run([&] { impl_->pass_a_commit(); });
+        impl_->state.reload_mark();
         impl_->free_memory();
+        return true;
     } catch (const DiskError& error) {
-        end_process(state_environment, error);
+        end_process(StateEnvironment::name, error);
     }
 }
 
@@ -527,7 +369,7 @@ Revision StateTables::replaced() const {
         if (globals && *globals) return (*globals)->applied;
         throw DiskError{"read the state's applied slot", MDB_CORRUPTED};
     } catch (const DiskError& error) {
-        end_process(state_environment, error);
+        end_process(StateEnvironment::name, error);
     }
 }
 
@@ -572,7 +414,7 @@ Result<std::unique_ptr<StateReader>, StorageError> StateTables::snapshot() const
         return std::unique_ptr<StateReader>(
             std::make_unique<Reader>(*impl_, std::move(transaction), std::move(**globals)));
     } catch (const DiskError& error) {
-        return StorageError{explain(state_environment, error)};
+        return StorageError{explain(StateEnvironment::name, error)};
     }
 }
 
@@ -586,7 +428,7 @@ Result<StateReader::Piece, StorageError> StateTables::Reader::read(
             const Table table = row_tables[i].table;
             if (table < after.table) continue;
             lmdb::Cursor cursor(*transaction_, store_.tables.rows[i]);
-            auto item = table == after.table ? seek_surely(cursor, after.key) : cursor.first();
+            auto item = table == after.table ? checked_seek(cursor, after.key) : cursor.first();
             if (item && table == after.table && item->key == after.key) item = cursor.next();
             for (; item; item = cursor.next()) {
                 if (held >= bytes) return piece;
@@ -600,7 +442,7 @@ Result<StateReader::Piece, StorageError> StateTables::Reader::read(
             }
         }
     } catch (const DiskError& error) {
-        return StorageError{explain(state_environment, error)};
+        return StorageError{explain(StateEnvironment::name, error)};
     }
     piece.last = true;
     return piece;
@@ -614,7 +456,7 @@ std::uint64_t StateTables::bytes_held() const {
         const Transaction transaction(impl_->environment, Transaction::Kind::read);
         return lmdb::pages_freed_since(transaction, *oldest) * impl_->environment.page_bytes();
     } catch (const DiskError& error) {
-        end_process(state_environment, error);
+        end_process(StateEnvironment::name, error);
     }
 }
 
@@ -627,7 +469,7 @@ std::uint64_t StateTables::bytes_used() const {
         for (const MDB_dbi table : impl_->tables.present()) bytes += transaction.bytes_of(table);
         return bytes;
     } catch (const DiskError& error) {
-        end_process(state_environment, error);
+        end_process(StateEnvironment::name, error);
     }
 }
 

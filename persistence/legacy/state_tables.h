@@ -1,64 +1,58 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
-#include <filesystem>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
 
 #include "base/result.h"
-#include "persistence/identity.h"
-#include "persistence/disk_full_retry.h"
-#include "persistence/state/state_reader.h"
+#include "persistence/state/state_backend.h"
+#include "persistence/state/state_environment.h"
+#include "persistence/volume.h"
 
 namespace gavel::persistence {
 
-// The state's LMDB environment. It has the owner and the mark, and the rows until they move to
-// files. Each call is that of StateStore; `place` is the folder of the environment.
-class StateTables {
+// Stores the state's rows in LMDB, as format levels 1 to 6 do. Owned by Migration.
+class StateTables final : public StateBackend {
 public:
-    ~StateTables();
-    StateTables(StateTables&&) noexcept;
-    StateTables& operator=(StateTables&&) noexcept;
-
-    static Result<StateTables, StorageError> open(const std::filesystem::path& place,
-                                                  const Identity& owner, std::uint64_t map_bytes,
-                                                  RoomWait& room_wait);
-    static Result<StateTables, StorageError> open_to_read(const std::filesystem::path& place,
-                                                          RoomWait& room_wait);
-    // Only owner and mark, in a folder that is not there yet. False: it cannot be made. It throws a
-    // DiskError.
-    static bool make_empty(const std::filesystem::path& place, const Identity& owner,
-                           statemachine::FormatLevel level);
-    const Identity& owner() const;
-    std::uint64_t map_bytes() const;
+    // The environment must stay open while this object exists. Throws DiskError.
+    explicit StateTables(StateEnvironment& environment);
+    ~StateTables() override;
 
     void commit(std::span<const statemachine::Row> rows, const statemachine::Globals& globals,
-                const std::function<void()>& between);
-    void mark(statemachine::FormatLevel level);
-    statemachine::FormatLevel marked() const;
+                const YieldHook& yield) override;
+    // This ignores the timeout, and waits for disk space for as long as necessary.
+    bool replace_within(std::chrono::steady_clock::duration timeout,
+                        std::span<const statemachine::Row> rows,
+                        const statemachine::Globals& globals) override;
+    statemachine::Revision replaced() const override;
 
     // False: nothing was ever committed.
     bool has_state() const;
-    Result<std::optional<statemachine::Globals>, StorageError> load(const TakeReady& take) const;
-    void release_pages();
+    Result<std::optional<statemachine::Globals>, StorageError> load(
+        const RowBatchSink& take) override;
+    void release_pages() override;
 
     // One read transaction, during which LMDB keeps every page that it sees.
-    Result<std::unique_ptr<StateReader>, StorageError> snapshot() const;
+    Result<std::unique_ptr<StateReader>, StorageError> snapshot() const override;
     bool has_snapshots() const;
 
-    void replace(std::span<const statemachine::Row> rows, const statemachine::Globals& globals);
-    statemachine::Revision replaced() const;
+    std::uint64_t bytes_used() const override;
+    std::uint64_t bytes_held() const override;
 
-    std::uint64_t bytes_used() const;
-    std::uint64_t bytes_held() const;
+    // These require an environment that is open for writing.
+    const VolumeFile& file() const { return *file_; }
+    std::uint64_t file_bytes() const override { return file_->size(); }
+    void reserve(std::uint64_t bytes, std::uint64_t bytes_max) override {
+        file_->reserve(bytes, bytes_max);
+    }
 
 private:
     struct Impl;
     class Reader;
-    explicit StateTables(std::unique_ptr<Impl> impl);
     std::unique_ptr<Impl> impl_;
+    std::unique_ptr<VolumeFile> file_;
 };
 
 }  // namespace gavel::persistence

@@ -25,7 +25,7 @@ constexpr Field flags{10, 2};
 constexpr Field nodes_end{12, 2};
 constexpr std::size_t page_header_bytes = 16;
 constexpr Field page_size{40, 4};
-constexpr Field root_of_free{80, 8};
+constexpr Field free_list_root{80, 8};
 constexpr Field last_page{136, 8};
 constexpr Field transaction{144, 8};
 constexpr std::size_t meta_end = 152;
@@ -37,7 +37,7 @@ constexpr Field key_size{6, 2};
 constexpr std::size_t node_header_bytes = 8;
 
 constexpr std::uint64_t is_branch = 1;  // This is a page flag.
-constexpr std::uint64_t is_long = 1;  // This node flag means that the value has its own pages.
+constexpr std::uint64_t is_long = 1;    // This node flag means that the value has its own pages.
 constexpr std::uint64_t no_page = ~std::uint64_t{0};
 constexpr int levels_max = 32;
 
@@ -50,9 +50,9 @@ std::uint64_t number(std::string_view from, Field field, std::size_t node = 0) {
     return number_at_front(from.substr(at), field.bytes);
 }
 
-class PagesOfFile {
+class FilePages {
 public:
-    explicit PagesOfFile(const fs::path& path) : file_(path, std::ios::binary) {
+    explicit FilePages(const fs::path& path) : file_(path, std::ios::binary) {
         std::error_code error;
         bytes_ = fs::file_size(path, error);
         if (error) throw Unreadable{};
@@ -63,20 +63,20 @@ public:
         const std::uint64_t first = number(meta, transaction);
         const std::uint64_t second = number(other, transaction);
         // Commits alternate between the first two pages. In a new file both numbers are 0.
-        has_commits_in_turn_ =
+        has_consecutive_commits_ =
             first + 1 == second || second + 1 == first || (first == 0 && second == 0);
         if (second > first) meta = other;
-        free_root_ = number(meta, root_of_free);
+        free_root_ = number(meta, free_list_root);
         end_ = number(meta, last_page) + 1;
     }
 
-    bool has_commits_in_turn() const { return has_commits_in_turn_; }
+    bool has_consecutive_commits() const { return has_consecutive_commits_; }
 
-    bool lacks_only_free_ones() {
+    bool lacks_only_free_pages() {
         const std::uint64_t there = bytes_ / page_bytes_;
         if (there >= end_) return true;
-        if (free_root_ != no_page) note_free(free_root_, levels_max);
-        return free_behind_.size() == end_ - there;
+        if (free_root_ != no_page) collect_free_pages(free_root_, levels_max);
+        return free_beyond_end_.size() == end_ - there;
     }
 
 private:
@@ -93,7 +93,7 @@ private:
     }
 
     // Collects the pages beyond the end of the file that this subtree of the free list contains.
-    void note_free(std::uint64_t page, int levels) {
+    void collect_free_pages(std::uint64_t page, int levels) {
         // A corrupt tree may contain a cycle.
         if (levels == 0 || ++visited_ > bytes_ / page_bytes_) throw Unreadable{};
         const std::string content = read_page(page, 0, page_bytes_);
@@ -102,52 +102,54 @@ private:
         for (std::size_t at = page_header_bytes; at < end; at += 2) {
             const std::size_t node = number(content, {at, 2});
             if (branch) {
-                note_free(number(content, child, node), levels - 1);
+                collect_free_pages(number(content, child, node), levels - 1);
                 continue;
             }
             const std::size_t value = node + node_header_bytes + number(content, key_size, node);
             const std::uint64_t bytes = number(content, value_size, node);
             if ((number(content, node_flags, node) & is_long) != 0) {
-                note_free(read_page(number(content, {value, 8}), page_header_bytes, bytes));
+                collect_free_pages(
+                    read_page(number(content, {value, 8}), page_header_bytes, bytes));
             } else {
-                note_free(std::string_view(content).substr(std::min(value, content.size()), bytes));
+                collect_free_pages(
+                    std::string_view(content).substr(std::min(value, content.size()), bytes));
             }
         }
     }
     // The list is a count followed by the page numbers.
-    void note_free(std::string_view list) {
+    void collect_free_pages(std::string_view list) {
         const std::uint64_t count = number(list, {0, 8});
         for (std::uint64_t i = 1; i <= count; ++i) {
             const std::uint64_t page = number(list, {8 * i, 8});
-            if (page >= bytes_ / page_bytes_ && page < end_) free_behind_.insert(page);
+            if (page >= bytes_ / page_bytes_ && page < end_) free_beyond_end_.insert(page);
         }
     }
 
     std::ifstream file_;
     std::uint64_t bytes_{};
     std::uint64_t page_bytes_{};
-    bool has_commits_in_turn_{};
+    bool has_consecutive_commits_{};
     std::uint64_t free_root_{};
     std::uint64_t end_{};  // This is one more than the highest page ever allocated.
     std::uint64_t visited_{};
-    std::set<std::uint64_t> free_behind_{};
+    std::set<std::uint64_t> free_beyond_end_{};
 };
 
 }  // namespace
 
-std::optional<StorageError> fault_of_file(const fs::path& file) {
-    const StorageError cut_off{
+std::optional<StorageError> validate_file_pages(const fs::path& file) {
+    const StorageError truncated{
         "the file is shorter than its pages: it was truncated or only partly copied"};
     try {
-        PagesOfFile pages(file);
-        if (!pages.has_commits_in_turn()) {
+        FilePages pages(file);
+        if (!pages.has_consecutive_commits()) {
             return StorageError{
                 "a transaction number in the file is corrupt; remove this member and rejoin it "
                 "with an empty data directory"};
         }
-        return pages.lacks_only_free_ones() ? std::nullopt : std::optional(cut_off);
+        return pages.lacks_only_free_pages() ? std::nullopt : std::optional(truncated);
     } catch (const Unreadable&) {
-        return cut_off;
+        return truncated;
     }
 }
 

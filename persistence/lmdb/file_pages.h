@@ -13,6 +13,6 @@ namespace gavel::persistence {
 // transaction number can make the previous commit appear to be the latest.
 //
 // The file is read without LMDB, whose memory map would raise that signal.
-std::optional<StorageError> fault_of_file(const std::filesystem::path& file);
+std::optional<StorageError> validate_file_pages(const std::filesystem::path& file);
 
 }  // namespace gavel::persistence

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <boost/endian/buffers.hpp>
 
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "base/crc32c.h"
 
 namespace gavel::persistence {

@@ -20,9 +20,9 @@ bool SearchCheck::is_found(const lmdb::Cursor::Item& item) const {
 
 // If the keys are ascending, a search that finds both ends of a page also finds all records between
 // them.
-void SearchCheck::show(const lmdb::Cursor::Item& item) {
-    if (is_sound_ && records_ > 0) {
-        is_sound_ = transaction_.is_before(table_, last_.key, item.key) &&
+void SearchCheck::add(const lmdb::Cursor::Item& item) {
+    if (is_valid_ && records_ > 0) {
+        is_valid_ = transaction_.is_before(table_, last_.key, item.key) &&
                     (page_of(last_) == page_of(item) || (is_found(last_) && is_found(item)));
     }
     last_ = item;
@@ -30,18 +30,18 @@ void SearchCheck::show(const lmdb::Cursor::Item& item) {
 }
 
 bool SearchCheck::has_passed() const {
-    return is_sound_ && records_ == transaction_.entries_of(table_);
+    return is_valid_ && records_ == transaction_.entries_of(table_);
 }
 
 bool is_searchable(const lmdb::Transaction& transaction, MDB_dbi table) {
     SearchCheck check(transaction, table);
     lmdb::Cursor cursor(transaction, table);
     for (auto item = cursor.first(); item && check.may_pass(); item = cursor.next())
-        check.show(*item);
+        check.add(*item);
     return check.has_passed();
 }
 
-std::optional<lmdb::Cursor::Item> seek_surely(lmdb::Cursor& cursor, std::string_view key) {
+std::optional<lmdb::Cursor::Item> checked_seek(lmdb::Cursor& cursor, std::string_view key) {
     const auto found = cursor.seek(key);
     const auto before = found ? cursor.previous() : cursor.last();
     if ((found && found->key < key) || (before && before->key >= key)) {

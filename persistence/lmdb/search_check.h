@@ -17,8 +17,8 @@ public:
     SearchCheck(const lmdb::Transaction& transaction, MDB_dbi table)
         : transaction_(transaction), table_(table) {}
 
-    void show(const lmdb::Cursor::Item& item);
-    bool may_pass() const { return is_sound_; }
+    void add(const lmdb::Cursor::Item& item);
+    bool may_pass() const { return is_valid_; }
     bool has_passed() const;
 
 private:
@@ -28,13 +28,13 @@ private:
     MDB_dbi table_;
     lmdb::Cursor::Item last_{};
     std::uint64_t records_ = 0;
-    bool is_sound_ = true;
+    bool is_valid_ = true;
 };
 
 bool is_searchable(const lmdb::Transaction& transaction, MDB_dbi table);
 
 // This is Cursor::seek() for a table in byte order, but throws if the search ends at a wrong
 // position.
-std::optional<lmdb::Cursor::Item> seek_surely(lmdb::Cursor& cursor, std::string_view key);
+std::optional<lmdb::Cursor::Item> checked_seek(lmdb::Cursor& cursor, std::string_view key);
 
 }  // namespace gavel::persistence

@@ -12,21 +12,21 @@ using lmdb::Transaction;
 
 // A leader fills every slot up to the highest one that a member reports, even if that entry is
 // corrupt.
-constexpr std::uint64_t leap_max = 65'536;
+constexpr std::uint64_t slot_gap_max = 65'536;
 
 // Returns whether the checksum matches a key that differs in one byte and fits between the entry's
 // neighbours.
-bool is_of_another_key(const Transaction& transaction, const RecordTable& log,
-                       const Cursor::Item& item, std::uint64_t before, std::uint64_t after) {
+bool matches_another_key(const Transaction& transaction, const RecordTable& log,
+                         const Cursor::Item& item, std::uint64_t before, std::uint64_t after) {
     std::string key(item.key);
-    std::string room;
+    std::string buffer;
     for (char& byte : key) {
         const char stored = byte;
         for (int flipped = 1; flipped <= UINT8_MAX; ++flipped) {
             byte = static_cast<char>(stored ^ flipped);
             const std::uint64_t slot = IntegerKey::number_of(key);
             const bool is_free = before < slot && slot < after;
-            if (is_free && log.open(transaction, {key, item.value}, room)) return true;
+            if (is_free && log.open(transaction, {key, item.value}, buffer)) return true;
         }
         byte = stored;
     }
@@ -35,10 +35,10 @@ bool is_of_another_key(const Transaction& transaction, const RecordTable& log,
 
 }  // namespace
 
-bool has_sound_keys(const Transaction& transaction, const RecordTable& log, paxos::Slot cut) {
+bool has_reliable_keys(const Transaction& transaction, const RecordTable& log, paxos::Slot cut) {
     Cursor cursor(transaction, log.handle());
     std::uint64_t before = cut.number;
-    std::string room;
+    std::string buffer;
     for (auto item = cursor.first(); item;) {
         const auto next = cursor.next();
         const std::uint64_t slot = IntegerKey::number_of(item->key);
@@ -46,9 +46,9 @@ bool has_sound_keys(const Transaction& transaction, const RecordTable& log, paxo
         // An entry between two adjacent slots has only one possible key, so most entries need not
         // be read.
         const bool is_pinned = slot == before + 1 && after == slot + 1;
-        if (!is_pinned && !log.open(transaction, *item, room)) {
-            if (slot <= before || (!next && slot - before > leap_max)) return false;
-            if (is_of_another_key(transaction, log, *item, before, after)) return false;
+        if (!is_pinned && !log.open(transaction, *item, buffer)) {
+            if (slot <= before || (!next && slot - before > slot_gap_max)) return false;
+            if (matches_another_key(transaction, log, *item, before, after)) return false;
         }
         before = slot;
         item = next;

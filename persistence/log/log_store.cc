@@ -180,7 +180,7 @@ struct LogStore::Impl {
     const fs::path folder;
     const std::uint64_t map_bytes;
     std::atomic<std::uint64_t> room_bytes;
-    RoomWait room_wait;
+    DiskFullRetry room_wait;
     FolderLock lock;
     Journal journal;
     Identity identity;
@@ -196,7 +196,7 @@ struct LogStore::Impl {
     template <class Change>
     bool try_to_change(Change change) {
         const std::lock_guard next(changing);
-        return RoomWait::try_once(change);
+        return DiskFullRetry::try_once(change);
     }
 
     std::mutex changing;  // A cut passes it between its steps.
@@ -239,7 +239,7 @@ Result<LogStore, StorageError> LogStore::open(Options options, std::optional<Ide
     try {
         lmdb::Environment environment(place.string(), options.map_bytes + options.beyond_bytes,
                                       log_tables_max);
-        if (auto error = made ? fault_of_file(place / "data.mdb") : std::nullopt) {
+        if (auto error = made ? validate_file_pages(place / "data.mdb") : std::nullopt) {
             return in(place, *error);
         }
         Transaction transaction(environment, Transaction::Kind::write);
@@ -546,6 +546,6 @@ std::uint64_t LogStore::bytes_used() const {
 
 std::uint64_t LogStore::map_bytes() const { return impl_->map_bytes; }
 const fs::path& LogStore::folder() const { return impl_->folder; }
-RoomWait& LogStore::room_wait() const { return impl_->room_wait; }
+DiskFullRetry& LogStore::room_wait() const { return impl_->room_wait; }
 
 }  // namespace gavel::persistence

@@ -135,7 +135,7 @@ public:
     std::uint64_t bytes_used() const;
     std::uint64_t map_bytes() const;  // Without those beyond.
     const std::filesystem::path& folder() const;
-    RoomWait& room_wait() const;
+    DiskFullRetry& room_wait() const;
 
 private:
     struct Impl;

@@ -42,7 +42,7 @@ std::optional<StorageError> LogTables::Handles::doubt_of_keys(const lmdb::Enviro
                                                               Slot cut) const {
     const RecordTable entries(environment, log, pieces, owner_of(owner), "log");
     const bool is_sound = is_searchable(transaction, log) && is_searchable(transaction, pieces) &&
-                          has_sound_keys(transaction, entries, cut);
+                          has_reliable_keys(transaction, entries, cut);
     if (is_sound) return std::nullopt;
     return StorageError{
         "the slot number or index key of a log entry is corrupt, so this member may have lost "

@@ -13,7 +13,7 @@ namespace gavel::persistence {
 //
 // Returns false if these files cannot be merged in place. A step that throws leaves the chain
 // unchanged. No other merge may be running.
-bool merge_a_step_in_place(RowFolder& folder, const Seal& seal, RowChain& chain,
-                           std::uint64_t bytes, const Between& between);
+bool merge_step_in_place(RowFolder& folder, const Seal& seal, RowChain& chain, std::uint64_t bytes,
+                         const YieldHook& yield);
 
 }  // namespace gavel::persistence

@@ -7,15 +7,15 @@
 namespace gavel::persistence {
 namespace {
 
-constexpr std::uint64_t not_worth_a_merge = 1U << 20U;
+constexpr std::uint64_t negligible_bytes = 1U << 20U;
 
 }  // namespace
 
 // A merge writes a second copy of the state. Half of the remaining space is left for concurrent
 // commits.
 std::uint64_t MergePlan::stale_bytes_max() const {
-    const std::uint64_t spare = room_bytes - std::min(room_bytes, 2 * live_bytes);
-    return std::max(std::clamp(spare / 2, live_bytes / 8, live_bytes), not_worth_a_merge);
+    const std::uint64_t spare = limit_bytes - std::min(limit_bytes, 2 * live_bytes);
+    return std::max(std::clamp(spare / 2, live_bytes / 8, live_bytes), negligible_bytes);
 }
 
 std::uint64_t MergePlan::stale_bytes() const {
@@ -27,31 +27,31 @@ std::uint64_t MergePlan::stale_bytes() const {
 // It also needs space for a snapshot that starts meanwhile and keeps all old files.
 bool MergePlan::prefers_all_rows(std::uint64_t rows, std::uint64_t commit_bytes) const {
     if (has_snapshots || rows > rows_collected_max) return false;
-    if (room_bytes < 4 * (live_bytes + stale_bytes())) return false;
+    if (limit_bytes < 4 * (live_bytes + stale_bytes())) return false;
     return commit_bytes >= live_bytes / 2 && stale_bytes() + commit_bytes > stale_bytes_max();
 }
 
-bool MergePlan::is_worth_a_merge() const {
-    return stale_bytes() > std::max(not_worth_a_merge, live_bytes / 64);
+bool MergePlan::is_worth_merging() const {
+    return stale_bytes() > std::max(negligible_bytes, live_bytes / 64);
 }
 
 // The commit needs its size twice: for its own file, and in the merge that follows.
 bool MergePlan::must_merge_before(std::uint64_t commit_bytes, std::uint64_t free_bytes) const {
-    return is_worth_a_merge() &&
+    return is_worth_merging() &&
            free_bytes < bytes_to_merge_all() + live_bytes / 16 + 2 * commit_bytes;
 }
 
 // A step may have to write the largest possible row, and a progress file with the part's index.
 bool MergePlan::must_merge_in_place_before(std::uint64_t bytes, std::uint64_t free_bytes) const {
     constexpr std::uint64_t step_bytes = 8U << 20U;
-    return is_worth_a_merge() && free_bytes < bytes + step_bytes + live_bytes / 32;
+    return is_worth_merging() && free_bytes < bytes + step_bytes + live_bytes / 32;
 }
 
-std::uint64_t MergePlan::bytes_beside_snapshots() const {
-    const std::uint64_t may_be_held = (room_bytes - std::min(room_bytes, live_bytes)) / 2;
+std::uint64_t MergePlan::input_bytes_max() const {
+    const std::uint64_t may_be_held = (limit_bytes - std::min(limit_bytes, live_bytes)) / 2;
     const bool waits =
         has_snapshots && stale_bytes() <= may_be_held && live_bytes + stale_bytes() > may_be_held;
-    return waits ? std::max(may_be_held / 2, not_worth_a_merge)
+    return waits ? std::max(may_be_held / 2, negligible_bytes)
                  : std::numeric_limits<std::uint64_t>::max();
 }
 
@@ -61,7 +61,7 @@ std::size_t MergePlan::newest_fitting(std::uint64_t free_bytes) const {
     for (std::size_t count = 1; count < file_bytes.size(); ++count) {
         const std::uint64_t bytes = file_bytes[file_bytes.size() - count];
         if (newer + bytes > free_bytes / 4 * 3) break;
-        if (newer >= std::max(bytes / 4, not_worth_a_merge)) merged = count;
+        if (newer >= std::max(bytes / 4, negligible_bytes)) merged = count;
         newer += bytes;
     }
     return merged;
@@ -85,7 +85,7 @@ std::size_t MergePlan::newest_merged(std::uint64_t free_bytes) const {
 std::uint64_t MergePlan::bytes_due(std::uint64_t merged_bytes, std::uint64_t commits,
                                    std::uint64_t committed_bytes) const {
     const double share =
-        std::max(static_cast<double>(commits) / commits_beside_max,
+        std::max(static_cast<double>(commits) / concurrent_commits_max,
                  2 * static_cast<double>(committed_bytes) / static_cast<double>(stale_bytes_max()));
     if (share >= 1) return std::numeric_limits<std::uint64_t>::max();
     return static_cast<std::uint64_t>(share * static_cast<double>(merged_bytes));

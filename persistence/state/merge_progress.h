@@ -9,13 +9,13 @@
 
 namespace gavel::persistence {
 
-inline constexpr std::string_view note_ending = ".note";
+inline constexpr std::string_view progress_suffix = ".note";
 
 // The durable progress of an in-place merge (docs/storage.md, "In-place compaction").
-struct MergeNote {
+struct MergeProgress {
     struct Source {
         Commits commits{};
-        std::uint64_t rest_at{};  // The blocks before this offset may be freed.
+        std::uint64_t start_offset{};  // The blocks before this offset may be freed.
     };
 
     std::shared_ptr<const RowFile> part;
@@ -24,7 +24,7 @@ struct MergeNote {
     std::vector<Source> sources{};
 
     static std::string file_name(Commits commits);
-    static MergeNote read(const RowFolder& folder, const Seal& seal, Commits commits);
+    static MergeProgress read(const RowFolder& folder, const Seal& seal, Commits commits);
     // Atomically replaces the previous progress file. The change is durable only after the folder
     // is synced. Returns false if the folder was deleted externally.
     bool write(RowFolder& folder, const Seal& seal) const;

@@ -7,35 +7,41 @@
 namespace gavel::persistence {
 namespace {
 
-bool shows_first(const RowCursor* one, const RowCursor* other) {
+bool precedes(const RowCursor* one, const RowCursor* other) {
     const int order = one->row().name.compare(other->row().name);
     return order != 0 ? order < 0 : one > other;
 }
 
 }  // namespace
 
-MergedRows::MergedRows(RowFiles files, Gone gone, std::string_view after)
-    : files_(std::move(files)), gone_(gone) {
+std::uint64_t total_bytes(const RowFiles& files) {
+    std::uint64_t bytes = 0;
+    for (const auto& file : files) bytes += file->bytes();
+    return bytes;
+}
+
+MergedRows::MergedRows(RowFiles files, Deletions deletions, std::string_view after)
+    : files_(std::move(files)), deletions_(deletions) {
     cursors_.reserve(files_.size());
     for (const auto& file : files_) {
         RowCursor& cursor = cursors_.emplace_back(*file, after);
-        if (!cursor.has_ended()) order_.push_back(&cursor);
+        if (!cursor.at_end()) order_.push_back(&cursor);
     }
-    std::ranges::sort(order_, shows_first);
-    skip_what_is_gone();
+    std::ranges::sort(order_, precedes);
+    skip_deletions();
 }
 
 void MergedRows::next() {
-    pass_a_name();
-    skip_what_is_gone();
+    skip_name();
+    skip_deletions();
 }
 
-void MergedRows::skip_what_is_gone() {
-    while (gone_ == Gone::skipped && !has_ended() && row().is_gone) pass_a_name();
+void MergedRows::skip_deletions() {
+    while (deletions_ == Deletions::skipped && !at_end() && row().is_deleted) skip_name();
 }
 
 // The current row advances last, because the name being compared points into its block.
-void MergedRows::pass_a_name() {
+void MergedRows::skip_name() {
     while (order_.size() > 1 && order_[1]->row().name == row().name) advance(1);
     advance(0);
 }
@@ -46,11 +52,11 @@ void MergedRows::advance(std::size_t place) {
     RowCursor* cursor = order_[place];
     bytes_passed_ += cursor->row().record.size();
     cursor->next();
-    if (cursor->has_ended()) {
+    if (cursor->at_end()) {
         order_.erase(order_.begin() + static_cast<std::ptrdiff_t>(place));
         return;
     }
-    for (; place + 1 < order_.size() && shows_first(order_[place + 1], cursor); ++place)
+    for (; place + 1 < order_.size() && precedes(order_[place + 1], cursor); ++place)
         order_[place] = order_[place + 1];
     order_[place] = cursor;
 }

@@ -11,7 +11,7 @@
 
 namespace gavel::persistence {
 
-void share_work(const SharedWork& work) {
+void run_in_parallel(const ParallelJobs& work) {
     std::vector<std::packaged_task<void()>> tasks;
     std::vector<std::future<void>> prepared;
     for (std::size_t job = 0; job < work.jobs; ++job)
@@ -26,7 +26,7 @@ void share_work(const SharedWork& work) {
     std::vector<std::jthread> helpers;
     while (helpers.size() + 1 < std::min(work.threads, work.jobs)) {
         helpers.emplace_back([&prepare_one] {
-            name_thread("gaveld-load");
+            set_thread_name("gaveld-load");
             while (prepare_one()) {
             }
         });

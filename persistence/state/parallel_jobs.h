@@ -7,7 +7,7 @@ namespace gavel::persistence {
 
 // Numbered jobs that each have a parallel phase and a sequential phase. A start uses them to load
 // the state.
-struct SharedWork {
+struct ParallelJobs {
     std::size_t jobs{};
     std::size_t threads{};  // This is a maximum, and includes the calling thread.
     // This runs on any of the threads, for several jobs at once.
@@ -17,6 +17,6 @@ struct SharedWork {
 };
 
 // Rethrows the exception of the lowest failed job, after the other threads have finished.
-void share_work(const SharedWork& work);
+void run_in_parallel(const ParallelJobs& work);
 
 }  // namespace gavel::persistence

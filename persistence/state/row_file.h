@@ -28,13 +28,13 @@ struct Commits {
     bool operator==(const Commits&) const = default;
 };
 
-inline constexpr std::string_view draft_ending = ".new";
-inline constexpr std::string_view part_ending = ".part";
+inline constexpr std::string_view temporary_suffix = ".new";
+inline constexpr std::string_view part_suffix = ".part";
 
 // This is thrown when a checksum does not match. Like a DiskError, it never leaves the store.
-struct DamagedFile {
+struct CorruptFile {
     std::string name{};
-    std::string explained() const;
+    std::string message() const;
 };
 
 // Throws CorruptFile if the file is too short.
@@ -43,10 +43,10 @@ std::string read_exactly(const Descriptor& file, const std::string& name, std::u
 
 // A view of a row inside a block.
 struct StoredRow {
-    std::string_view record{};  // The whole row, including its header.
-    std::string_view name{};  // The table number in one byte, followed by the key.
+    std::string_view record{};  // This is the whole row, including its header.
+    std::string_view name{};    // This is one byte for the table, followed by the key.
     std::string_view value{};
-    bool is_gone{};
+    bool is_deleted{};
 
     static std::string name_of(const statemachine::RowKey& key);
     statemachine::Table table() const { return static_cast<statemachine::Table>(name.front()); }
@@ -54,7 +54,7 @@ struct StoredRow {
 };
 
 // The data that a file stores besides its rows.
-struct FileEnding {
+struct FileMetadata {
     statemachine::Globals globals{};
     statemachine::Revision replaced{};  // See StateStore::replaced().
 };
@@ -76,7 +76,7 @@ public:
     // A part file is the output of an in-place merge. Until the merge ends, its index is stored in
     // the MergeProgress.
     static std::shared_ptr<const RowFile> create_part(RowFolder& folder, Commits commits,
-                                                      FileEnding ending);
+                                                      FileMetadata metadata);
     static std::shared_ptr<const RowFile> open_part(const RowFolder& folder, Commits commits,
                                                     std::uint64_t bytes, std::string_view index);
     // Returns a view of the rows above that name. They are in the blocks from offset `at` onwards.
@@ -84,16 +84,16 @@ public:
 
     const std::string& name() const { return name_; }
     Commits commits() const { return commits_; }
-    const FileEnding& ending() const { return ending_; }
+    const FileMetadata& metadata() const { return metadata_; }
     const std::string& above() const { return above_; }
-    std::uint64_t rest_at() const { return rest_at_; }
-    std::uint64_t bytes() const { return end_ - rest_at_; }
+    std::uint64_t start_offset() const { return start_offset_; }
+    std::uint64_t bytes() const { return end_ - start_offset_; }
     // Returns the disk space that the file uses in addition to this view.
-    std::uint64_t bytes_beside_view() const;
+    std::uint64_t bytes_outside_view() const;
     std::string packed_index() const;
 
-    std::uint64_t names() const;
-    bool is_removed() const { return has_no_name(file_->get()); }
+    std::uint64_t link_count() const;
+    bool is_removed() const { return is_unlinked(file_->get()); }
     bool is_view_of(const RowFile& other) const { return file_ == other.file_; }
     bool is_only_view() const { return file_.use_count() == 1; }
     // The last reader calls this just before it closes the file. A file that still has a link stays
@@ -102,22 +102,22 @@ public:
 
     const std::vector<Block>& blocks() const { return blocks_; }
     // Reads and verifies a block. The result points into `buffer`, which never shrinks.
-    std::string_view read(const Block& block, std::vector<char>& room) const;
+    std::string_view read(const Block& block, std::vector<char>& buffer) const;
     // Returns whether read() has found corruption through any view of this file.
-    bool has_shown_damage() const { return *has_shown_damage_; }
+    bool is_corrupt() const { return *is_corrupt_; }
 
 private:
-    friend class RowDraft;
-    bool take_index(std::string_view index, std::uint64_t end);
+    friend class RowFileWriter;
+    bool parse_index(std::string_view index, std::uint64_t end);
 
     std::shared_ptr<const Descriptor> file_;
-    std::shared_ptr<std::atomic<bool>> has_shown_damage_ = std::make_shared<std::atomic<bool>>();
+    std::shared_ptr<std::atomic<bool>> is_corrupt_ = std::make_shared<std::atomic<bool>>();
     std::string name_;
     Commits commits_{};
     std::string above_;
-    std::uint64_t rest_at_{};
+    std::uint64_t start_offset_{};
     std::uint64_t end_{};
-    FileEnding ending_{};
+    FileMetadata metadata_{};
     std::vector<Block> blocks_;
 };
 
@@ -127,15 +127,16 @@ public:
     // Starts at the first row whose name is above `after`.
     RowCursor(const RowFile& file, std::string_view after);
 
-    bool has_ended() const { return has_ended_; }
+    bool at_end() const { return at_end_; }
     const StoredRow& row() const { return row_; }
-    std::uint64_t rest_at() const;  // Returns the offset of the first block that is still needed.
+    // Returns the offset of the first block that is still needed.
+    std::uint64_t start_offset() const;
     void next();
 
 private:
     const RowFile* file_;
     std::size_t next_block_ = 0;
-    bool has_ended_ = false;
+    bool at_end_ = false;
     std::vector<char> block_;
     std::string_view rest_;
     StoredRow row_{};
@@ -143,15 +144,15 @@ private:
 
 // Writes a row file under a temporary name, and removes it again unless finish() succeeds. Used
 // only on the state's writer thread.
-class RowDraft {
+class RowFileWriter {
 public:
-    RowDraft(RowFolder& folder, const Seal& seal, Commits commits);
+    RowFileWriter(RowFolder& folder, const Seal& seal, Commits commits);
     // Appends to a part file. An unfinished writer truncates that file to its earlier size instead
     // of removing it.
-    RowDraft(RowFolder& folder, const Seal& seal, const RowFile& part, Descriptor writable);
-    RowDraft(const RowDraft&) = delete;
-    RowDraft& operator=(const RowDraft&) = delete;
-    ~RowDraft();
+    RowFileWriter(RowFolder& folder, const Seal& seal, const RowFile& part, Descriptor writable);
+    RowFileWriter(const RowFileWriter&) = delete;
+    RowFileWriter& operator=(const RowFileWriter&) = delete;
+    ~RowFileWriter();
 
     // Rows must be added in name order. A missing value marks a deletion. The result is valid until
     // the next call.
@@ -159,31 +160,31 @@ public:
     void add(const StoredRow& row);
     // The file and its name are durable when this returns, unless the file was deleted externally.
     // For a part file, the caller must still sync the folder.
-    std::shared_ptr<const RowFile> finish(FileEnding ending);
+    std::shared_ptr<const RowFile> finish(FileMetadata metadata);
     // Syncs the appended rows without finishing the file, and returns the longer part. The rows are
     // kept only if keep_part() follows.
     std::shared_ptr<const RowFile> sync_part();
-    void keep_part() { made_.reset(); }
+    void keep_part() { output_.reset(); }
 
 private:
-    bool needs_a_block() const;
+    bool needs_new_block() const;
     void begin_block(std::string first_name);
     void end_block();
     void write(bool more_follows);
     void sync();
-    bool cut_back() const;
-    bool is_of_a_part() const { return of_part_.get() >= 0; }
-    const Descriptor& writable() const { return is_of_a_part() ? of_part_ : *made_->file_; }
+    bool truncate_part() const;
+    bool is_part() const { return part_file_.get() >= 0; }
+    const Descriptor& writable() const { return is_part() ? part_file_ : *output_->file_; }
 
     RowFolder& folder_;
     const Seal& seal_;
-    Descriptor of_part_;
-    std::shared_ptr<RowFile> made_ = std::make_shared<RowFile>();
-    std::uint64_t kept_bytes_ = 0;  // The size that the part file had at first.
+    Descriptor part_file_;
+    std::shared_ptr<RowFile> output_ = std::make_shared<RowFile>();
+    std::uint64_t kept_bytes_ = 0;     // This is the initial size of a part file.
     std::uint64_t written_bytes_ = 0;  // This includes kept_bytes_.
-    bool has_an_open_block_ = false;
+    bool has_open_block_ = false;
     std::string unwritten_;
-    std::size_t block_at_ = 0;  // The offset of the open block in unwritten_.
+    std::size_t block_at_ = 0;  // The open block starts at this offset in unwritten_.
 };
 
 }  // namespace gavel::persistence

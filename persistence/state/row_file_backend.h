@@ -3,118 +3,87 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
-#include <filesystem>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <span>
 #include <stop_token>
-#include <vector>
+#include <string>
 
-#include "persistence/identity.h"
-#include "persistence/state/merge_plan.h"
-#include "persistence/state/size_estimator.h"
+#include "persistence/state/compactor.h"
 #include "persistence/state/row_chain.h"
-#include "persistence/state/state_reader.h"
-#include "persistence/state/work_meter.h"
+#include "persistence/state/size_estimator.h"
+#include "persistence/state/state_backend.h"
+#include "persistence/state/state_environment.h"
 
 namespace gavel::persistence {
 
-// The state in files of rows. Each commit is a file, and merges keep the files few and small.
-//
-// The writer of the commits does the merges, too, in steps between them. So a merge cannot fall
-// behind. A call that fails throws a DiskError or a DamagedFile, and may be made again.
-class StateFiles {
+// Calls `write`, and terminates the process if it throws DiskError or CorruptFile.
+void write_or_terminate(const std::function<void()>& write);
+
+// Stores the state in row files: each commit writes one file, and a Compactor merges them. Owned by
+// StateStore.
+class RowFileBackend final : public StateBackend {
 public:
-    StateFiles(const std::filesystem::path& place, const Identity& owner, std::uint64_t room_bytes);
+    // Throws DiskError if the folder cannot be read.
+    explicit RowFileBackend(StateEnvironment& environment);
 
-    ~StateFiles() { drop_merge(); }
-    StateFiles(const StateFiles&) = delete;
-    StateFiles& operator=(const StateFiles&) = delete;
-
-    // By the writer.
-    void load(const TakeReady& take);
+    // Only the writer thread calls these.
     void commit(std::span<const statemachine::Row> rows, const statemachine::Globals& globals,
-                const Between& between);
-    void replace(std::span<const statemachine::Row> rows, const statemachine::Globals& globals);
-    void write_anew(std::span<const statemachine::Row> rows, const statemachine::Globals& globals,
-                    const Between& between);
-    // The first file. It gives up at a stop.
-    std::optional<StorageError> take_over(StateReader& state, statemachine::Revision replaced,
-                                          const std::stop_token& stop, const Between& between);
-    bool prefers_all_rows(std::uint64_t changed_rows, std::uint64_t unwritten_bytes) const;
-    bool wants_tidying() const;
-    void tidy(const Between& between);
-    // A step of a merge in place, due or not. No other merge may be under way. False: it failed.
-    bool merge_in_place(const Between& between);
-    // As StateStore::go_back().
-    bool go_back(statemachine::Revision log_oldest, statemachine::Revision log_last,
-                 RowChain::Cut cut);
+                const YieldHook& yield) override;
+    bool replace_within(std::chrono::steady_clock::duration timeout,
+                        std::span<const statemachine::Row> rows,
+                        const statemachine::Globals& globals) override;
+    Result<std::optional<statemachine::Globals>, StorageError> load(
+        const RowBatchSink& take) override;
+    statemachine::Revision replaced() const override;
+    // Commits all rows as one file, which replaces the existing files.
+    void rewrite(std::span<const statemachine::Row> rows, const statemachine::Globals& globals,
+                 const YieldHook& yield);
+    bool prefers_rewrite(std::uint64_t changed_rows, std::uint64_t unwritten_bytes) const;
+    // Implements StateStore::go_back().
+    bool roll_back(statemachine::Revision log_oldest, statemachine::Revision log_last);
+    // Removes obsolete files and performs one step of a merge. Throws DiskError or CorruptFile.
+    void compact(const YieldHook& yield);
+    // Writes `state` as the first file, unless it is stopped. Throws DiskError.
+    std::optional<StorageError> import_state(StateReader& state, statemachine::Revision replaced,
+                                             const std::stop_token& stop, const YieldHook& yield);
 
-    // From any thread.
+    // Other threads may call these.
+    Result<std::unique_ptr<StateReader>, StorageError> snapshot() const override;
+    std::uint64_t bytes_used() const override { return live_bytes_; }
+    std::uint64_t bytes_held() const override { return chain_.bytes_held(); }
+    std::uint64_t file_bytes() const override;
+    void reserve(std::uint64_t bytes, std::uint64_t bytes_max) override;
+    bool cannot_use_its_reserve() const override { return folder_.reserve().is_ineffective(); }
+    bool has_space_for(std::uint64_t rows, std::uint64_t bytes) const;
+
     const RowChain& chain() const { return chain_; }
-    std::unique_ptr<StateReader> snapshot() const;  // Null: there is no file.
-    bool wants_all_rows(std::uint64_t unwritten_bytes = 0) const;
-    void stop_merging() { stops_merging_ = true; }
-    bool bars_snapshots() const { return bars_snapshots_; }
     RowFolder& folder() { return folder_; }
-    std::uint64_t live_bytes() const { return live_bytes_; }
-    std::uint64_t file_bytes() const;
-    void set_room(std::uint64_t bytes) { room_bytes_ = bytes; }
+    Compactor& compactor() { return compactor_; }
 
 private:
-    using Clock = std::chrono::steady_clock;
-    // A commit waits for the step under way.
-    static constexpr std::uint64_t merge_step_bytes = 8U << 20U;
-    struct Merge {
-        Merge(RowFolder& folder, const Seal& seal, const RowFiles& files);
+    static constexpr auto no_timeout = std::chrono::steady_clock::duration::max();
 
-        MergedRows rows;
-        RowDraft draft;
-        Clock::time_point began = Clock::now();
-        std::uint64_t commits_beside = 0;  // Since it began.
-        std::uint64_t bytes_beside = 0;
-    };
+    bool retry_write(std::chrono::steady_clock::duration timeout,
+                     const std::function<void()>& write);
+    std::uint64_t last_commit() const;
+    void write_file(Commits commits, std::span<const statemachine::Row> rows, FileMetadata metadata,
+                    const YieldHook& yield);
+    void write_whole_state(std::span<const statemachine::Row> rows, FileMetadata metadata,
+                           const YieldHook& yield);
+    void ensure_estimate();
+    void publish_estimate();
+    StorageError with_remedy(const std::string& corruption) const;
 
-    void write(Commits commits, std::span<const statemachine::Row> rows, FileEnding ending,
-               const Between& between);
-    void write_whole(std::span<const statemachine::Row> rows, FileEnding ending,
-                     const Between& between);
-    void merge_unless_damaged(const std::function<void()>& merge);
-    void count_rows();
-    void note_counted();
-    std::vector<std::uint64_t> sizes() const;
-    MergePlan plan_for(std::span<const std::uint64_t> sizes) const;
-    void plan_merge();
-    void begin_merge(bool all_are_due, std::uint64_t input_bytes_max);
-    void merge_up_to(std::uint64_t bytes, const Between& between);
-    void make_room_for(std::span<const statemachine::Row> rows, const Between& between);
-    void keep_pace(const Between& between);
-    void drop_merge();
-    void put_merges_off(Clock::duration spent);
-    bool has_snapshots() const { return of_snapshots_.use_count() > 1; }
-    bool may_merge_in_place() const;
-    bool is_due_in_place() const;
-    bool can_step();
-    void await_the_end_of_snapshots() const;
-    void make_room_in_place(std::uint64_t file_bytes, const Between& between);
-
+    StateEnvironment& environment_;
     RowFolder folder_;
     const Seal seal_;
     RowChain chain_;
-    RowCensus census_;
-    bool is_counted_ = false;
-    std::unique_ptr<Merge> merge_;
-    Clock::time_point no_merge_before_{};          // The last one found no room.
-    Clock::time_point no_look_before_{};           // None fitted. A commit looks all the same.
-    Clock::time_point no_step_before_{};           // The last one in place failed.
-    std::optional<std::uint64_t> room_too_small_;  // For that one.
-    // Until the merge's end: a snapshot that began sooner would soon be cut, too.
-    std::atomic<bool> bars_snapshots_ = false;
-    std::shared_ptr<void> of_snapshots_ = std::make_shared<bool>();  // Each has a copy.
-    std::atomic<bool> stops_merging_ = false;
-    std::atomic<std::uint64_t> room_bytes_;
+    SizeEstimator estimator_;
+    bool has_estimate_ = false;
     std::atomic<std::uint64_t> live_bytes_;
+    Compactor compactor_;
 };
 
 }  // namespace gavel::persistence

@@ -9,6 +9,6 @@ namespace gavel::persistence {
 
 // Returns a reader for the state in `files`, which must not be empty. The reader holds `token`
 // until it is destroyed.
-std::unique_ptr<StateReader> reader_of(RowFiles files, std::shared_ptr<void> token);
+std::unique_ptr<StateReader> make_row_file_reader(RowFiles files, std::shared_ptr<void> token);
 
 }  // namespace gavel::persistence

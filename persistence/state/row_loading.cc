@@ -14,59 +14,58 @@
 namespace gavel::persistence {
 namespace {
 
-constexpr std::uint64_t stretch_bytes_min = 2U << 20U;
+constexpr std::uint64_t range_bytes_min = 2U << 20U;
 // A range reads up to two extra blocks of each file. This keeps that overhead below a quarter of
 // its size.
-constexpr std::uint64_t stretch_per_bytes_in_vain = 4;
+constexpr std::uint64_t range_per_overhead = 4;
 // More threads would only wait for the single thread that fills the tables.
 constexpr unsigned loading_threads_max = 4;
 
-struct Stretch {
+struct NameRange {
     std::string_view after{};
     std::optional<std::string_view> through{};  // The last range has no upper bound.
 };
 
-struct LoadedStretch {
-    statemachine::ReadyRows rows;
-    RowCensus census;
+struct LoadedRange {
+    statemachine::PreparedRows rows;
+    SizeEstimator estimator;
 };
 
 // Splits the rows into ranges of similar size. The bounds point into the files' indexes.
-std::vector<Stretch> stretches_of(const RowFiles& files) {
+std::vector<NameRange> split_into_ranges(const RowFiles& files) {
     std::vector<const RowFile::Block*> blocks;
-    std::uint64_t bytes_in_vain = 0;
+    std::uint64_t overhead_bytes = 0;
     for (const auto& file : files) {
         std::uint64_t largest = 0;
         for (const RowFile::Block& block : file->blocks()) {
             blocks.push_back(&block);
             largest = std::max(largest, block.bytes);
         }
-        bytes_in_vain += 2 * largest;
+        overhead_bytes += 2 * largest;
     }
-    const auto stretch_bytes =
-        std::max(stretch_bytes_min, stretch_per_bytes_in_vain * bytes_in_vain);
+    const auto range_bytes = std::max(range_bytes_min, range_per_overhead * overhead_bytes);
     std::ranges::stable_sort(blocks, {}, &RowFile::Block::first_name);
-    std::vector<Stretch> stretches(1);
+    std::vector<NameRange> name_ranges(1);
     std::uint64_t bytes = 0;
     for (const RowFile::Block* block : blocks) {
-        if (bytes >= stretch_bytes) {
-            stretches.back().through = block->first_name;
-            stretches.push_back({.after = block->first_name});
+        if (bytes >= range_bytes) {
+            name_ranges.back().through = block->first_name;
+            name_ranges.push_back({.after = block->first_name});
             bytes = 0;
         }
         bytes += block->bytes;
     }
-    return stretches;
+    return name_ranges;
 }
 
-void load_stretch(const RowFiles& files, const Stretch& stretch, LoadedStretch& loaded) {
+void load_range(const RowFiles& files, const NameRange& range, LoadedRange& loaded) {
     // Skipping deletions inside the iterator could run far beyond the range.
-    for (MergedRows rows(files, MergedRows::Gone::shown, stretch.after); !rows.has_ended();
+    for (MergedRows rows(files, MergedRows::Deletions::shown, range.after); !rows.at_end();
          rows.next()) {
         const StoredRow& row = rows.row();
-        if (stretch.through && row.name > *stretch.through) return;
-        if (row.is_gone) continue;
-        loaded.census.note_first(row);
+        if (range.through && row.name > *range.through) return;
+        if (row.is_deleted) continue;
+        loaded.estimator.record_new(row);
         const bool is_key = row.table() == statemachine::Table::keys;
         const auto view = is_key ? proto::view_key_row(row.value) : std::nullopt;
         if (view && view->key == row.key()) {
@@ -74,32 +73,32 @@ void load_stretch(const RowFiles& files, const Stretch& stretch, LoadedStretch& 
             continue;
         }
         auto value = proto::decode_row(row.table(), row.value);
-        if (!value) throw DamagedFile{rows.file().name()};
+        if (!value) throw CorruptFile{rows.file().name()};
         loaded.rows.add({{row.table(), std::string(row.key())}, std::move(*value)});
     }
 }
 
 }  // namespace
 
-void load_rows(const RowFiles& files, RowCensus& census, const TakeReady& take) {
-    const std::vector<Stretch> stretches = stretches_of(files);
-    std::vector<std::optional<LoadedStretch>> loaded(stretches.size());
-    const RowCensus blank = census.blank();
-    share_work({.jobs = stretches.size(),
-                .threads = std::min(std::thread::hardware_concurrency(), loading_threads_max),
-                .prepare =
-                    [&](std::size_t job) {
-                        // Adjacent elements of the vector would share cache lines.
-                        LoadedStretch one{{}, blank};
-                        load_stretch(files, stretches[job], one);
-                        loaded[job] = std::move(one);
-                    },
-                .finish =
-                    [&](std::size_t job) {
-                        LoadedStretch one = *std::exchange(loaded[job], std::nullopt);
-                        census.add(one.census);
-                        take(std::move(one.rows));
-                    }});
+void load_rows(const RowFiles& files, SizeEstimator& estimator, const RowBatchSink& take) {
+    const std::vector<NameRange> name_ranges = split_into_ranges(files);
+    std::vector<std::optional<LoadedRange>> loaded(name_ranges.size());
+    const SizeEstimator blank = estimator.blank();
+    run_in_parallel({.jobs = name_ranges.size(),
+                     .threads = std::min(std::thread::hardware_concurrency(), loading_threads_max),
+                     .prepare =
+                         [&](std::size_t job) {
+                             // Adjacent elements of the vector would share cache lines.
+                             LoadedRange one{{}, blank};
+                             load_range(files, name_ranges[job], one);
+                             loaded[job] = std::move(one);
+                         },
+                     .finish =
+                         [&](std::size_t job) {
+                             LoadedRange one = *std::exchange(loaded[job], std::nullopt);
+                             estimator.add(one.estimator);
+                             take(std::move(one.rows));
+                         }});
 }
 
 }  // namespace gavel::persistence

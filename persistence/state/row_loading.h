@@ -6,10 +6,10 @@
 
 namespace gavel::persistence {
 
-// Implements StateStore::load_ready() for row files. Throws DiskError or CorruptFile.
+// Implements StateStore::load_prepared() for row files. Throws DiskError or CorruptFile.
 //
 // Each thread takes one range of names at a time and does all the work for its rows. A separate
 // reader thread would move every byte between processor caches.
-void load_rows(const RowFiles& files, RowCensus& census, const TakeReady& take);
+void load_rows(const RowFiles& files, SizeEstimator& estimator, const RowBatchSink& take);
 
 }  // namespace gavel::persistence

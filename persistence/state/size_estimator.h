@@ -16,28 +16,28 @@ namespace gavel::persistence {
 // MB per million keys. Therefore only large rows are all tracked. A small row is sampled by its
 // name, with a probability proportional to its size, and then counts as `unit_bytes`. The standard
 // error is sqrt(`unit_bytes` * total): 1.4 % at 10 MB, and 0.45 % at 100 MB.
-class RowCensus {
+class SizeEstimator {
 public:
     static constexpr std::uint64_t unit_bytes = 2'048;
 
     // Clients choose the names, so the seed must be unknown to them.
-    explicit RowCensus(std::uint64_t seed) : seed_(seed) {}
+    explicit SizeEstimator(std::uint64_t seed) : seed_(seed) {}
 
     // Records a row's latest value or its deletion. Recording it twice has no further effect.
-    void note(const StoredRow& row) {
+    void record(const StoredRow& row) {
         const std::uint64_t hash = hash64(row.name, seed_);
         if (const auto old = counted_.find(hash); old != counted_.end()) {
             bytes_ -= bytes_for(old->second);
             rows_ -= rows_for(old->second);
             counted_.erase(old);
         }
-        note_first(row, hash);
+        record_new(row, hash);
     }
     // This is faster than record(), but requires a row that has not been recorded before.
-    void note_first(const StoredRow& row) { note_first(row, hash64(row.name, seed_)); }
-    RowCensus blank() const { return RowCensus(seed_); }
+    void record_new(const StoredRow& row) { record_new(row, hash64(row.name, seed_)); }
+    SizeEstimator blank() const { return SizeEstimator(seed_); }
     // `other` must come from blank() and must have recorded different rows.
-    void add(const RowCensus& other) {
+    void add(const SizeEstimator& other) {
         for (const auto& [hash, bytes] : other.counted_) count(hash, bytes);
     }
     void clear() { *this = blank(); }
@@ -52,8 +52,8 @@ private:
         return (bytes_for(size) + size / 2) / size;
     }
 
-    void note_first(const StoredRow& row, std::uint64_t hash) {
-        if (row.is_gone || row.record.size() <= hash % unit_bytes) return;
+    void record_new(const StoredRow& row, std::uint64_t hash) {
+        if (row.is_deleted || row.record.size() <= hash % unit_bytes) return;
         count(hash, row.record.size());
     }
     void count(std::uint64_t hash, std::uint64_t bytes) {

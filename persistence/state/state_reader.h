@@ -7,13 +7,13 @@
 #include "base/result.h"
 #include "persistence/storage_error.h"
 #include "proto/peer_message.h"
-#include "statemachine/rows/ready_rows.h"
+#include "statemachine/rows/prepared_rows.h"
 #include "statemachine/state.h"
 
 namespace gavel::persistence {
 
-using TakeRow = std::function<void(statemachine::Row)>;
-using TakeReady = std::function<void(statemachine::ReadyRows)>;
+using RowSink = std::function<void(statemachine::Row)>;
+using RowBatchSink = std::function<void(statemachine::PreparedRows)>;
 
 // Reads the state at one slot in pieces. Its data stays on disk for as long as the reader exists.
 // Any thread may create and use a reader, but only one at a time. It must not outlive its store.

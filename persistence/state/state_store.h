@@ -11,9 +11,9 @@
 #include "base/result.h"
 #include "persistence/log/log_store.h"
 #include "persistence/state/state_reader.h"
+#include "persistence/state/work_meter.h"
 #include "persistence/storage_error.h"
 #include "persistence/volume.h"
-#include "persistence/state/work_meter.h"
 
 namespace gavel::persistence {
 
@@ -43,13 +43,13 @@ public:
                                                          const std::optional<Identity>& owner = {});
     const Identity& owner() const;
     std::uint64_t map_bytes() const;  // Without those beyond.
-    RoomWait& room_wait() const;
+    DiskFullRetry& room_wait() const;
 
     // Durable when it returns: every row and the globals (with the applied slot), or nothing.
     // `rows` hold each key at most once, sorted by key.
     void commit(
         std::span<const statemachine::Row> rows, const statemachine::Globals& globals,
-        const Between& between = [] {});
+        const YieldHook& yield = [] {});
 
     // The name of a row file that a merge or a snapshot has found corrupt. From any thread.
     std::optional<std::string> damage() const;
@@ -64,14 +64,14 @@ public:
     // A commit of all rows there are, which takes the place of all files.
     void write_anew(
         std::span<const statemachine::Row> rows, const statemachine::Globals& globals,
-        const Between& between = [] {});
+        const YieldHook& yield = [] {});
 
     // The writer's work between commits: the move to files, and a step of a merge. Neither call
     // may run beside another one of the writer, and the first does not touch the disk. What finds
     // no room is put off. An error, told once: the rows cannot move, and stay where they are.
     bool wants_tidying() const;
     std::optional<StorageError> tidy(
-        const std::stop_token& stop = {}, const Between& between = [] {});
+        const std::stop_token& stop = {}, const YieldHook& yield = [] {});
     bool is_in_files() const;
     // From now on commits merge only to keep room. From any thread.
     void stop_merging();
@@ -83,11 +83,11 @@ public:
 
     // Calls `row` for each row, in key order; gives the globals, or none for a fresh store. All is
     // verified; an error names what is corrupt.
-    Result<std::optional<statemachine::Globals>, StorageError> load(const TakeRow& row) const;
+    Result<std::optional<statemachine::Globals>, StorageError> load(const RowSink& row) const;
     // The same in portions, as a machine takes them. Other threads help, but `take` runs on this
     // one.
-    Result<std::optional<statemachine::Globals>, StorageError> load_ready(
-        const TakeReady& take) const;
+    Result<std::optional<statemachine::Globals>, StorageError> load_prepared(
+        const RowBatchSink& take) const;
     // After a load() that failed: removes a damaged file and those behind it, if a log with these
     // first and last slots holds their commands. False: nothing has changed. A store that is only
     // read leaves them on the disk.
@@ -102,11 +102,11 @@ public:
     // Everything is replaced, durably and as one, by a state that another member handed on: `rows`
     // are all there are, as for commit(). The log's entries up to its slot are of no use from then
     // on, for nobody compared them with what was chosen: LogStore::recover() is to be told the
-    // slot.
+    // slot. An empty store writes a state of `files_level` or later directly to a row file.
     void replace(std::span<const statemachine::Row> rows, const statemachine::Globals& globals);
     // The same, but a state in files waits for room only so long, unless a file is damaged.
     // False: the old state stays.
-    bool replace_within(std::chrono::steady_clock::duration patience,
+    bool replace_within(std::chrono::steady_clock::duration timeout,
                         std::span<const statemachine::Row> rows,
                         const statemachine::Globals& globals);
     // The slot of the last state that came that way; 0: none did.

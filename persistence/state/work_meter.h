@@ -6,12 +6,12 @@
 namespace gavel::persistence {
 
 // A long write calls this regularly, so that the caller can throttle it.
-using Between = std::function<void()>;
+using YieldHook = std::function<void()>;
 
 // Calls `yield` after roughly equal amounts of work, whether the rows are small or large.
 class WorkMeter {
 public:
-    explicit WorkMeter(const Between& between) : between_(between) {}
+    explicit WorkMeter(const YieldHook& yield) : yield_(yield) {}
 
     void count_row(std::uint64_t bytes) {
         constexpr std::uint64_t row_work = 256;
@@ -19,11 +19,11 @@ public:
         work_ += row_work + bytes;
         if (work_ < work_between_calls) return;
         work_ = 0;
-        between_();
+        yield_();
     }
 
 private:
-    const Between& between_;
+    const YieldHook& yield_;
     std::uint64_t work_ = 0;
 };
 

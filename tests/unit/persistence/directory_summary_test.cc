@@ -7,16 +7,16 @@
 namespace gavel::persistence {
 namespace {
 
-TEST(Glance, RefusesADirectoryOnceItIsMarkedWithANewerLevel) {
+TEST(DirectorySummary, RefusesADirectoryOnceItIsMarkedWithANewerLevel) {
     const ScratchFolder folder;
     const LogStore::Options place{.folder = folder.path(), .map_bytes = small_map};
-    EXPECT_TRUE(glance_at(folder.path()).error().nothing_there);
+    EXPECT_TRUE(inspect_directory(folder.path()).error().nothing_there);
     ASSERT_TRUE(LogStore::open(place, sample_identity()));
-    EXPECT_EQ(glance_at(folder.path()).value().identity, sample_identity());
+    EXPECT_EQ(inspect_directory(folder.path()).value().identity, sample_identity());
 
     ASSERT_TRUE(LogStore::open(place, {}).value().try_to_mark(statemachine::newest_level + 1));
 
-    const auto refused = glance_at(folder.path());
+    const auto refused = inspect_directory(folder.path());
     ASSERT_FALSE(refused);
     EXPECT_TRUE(refused.error().is_too_new && refused.error().is_final);
 }

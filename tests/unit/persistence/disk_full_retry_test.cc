@@ -5,11 +5,11 @@
 namespace gavel::persistence {
 namespace {
 
-TEST(RoomWait, PausesLongerAfterALongTryButNotBeyondFiveSeconds) {
+TEST(DiskFullRetry, PausesLongerAfterALongTryButNotBeyondFiveSeconds) {
     using std::chrono::milliseconds;
-    EXPECT_EQ(RoomWait::pause_after(milliseconds(0)), milliseconds(100));
-    EXPECT_EQ(RoomWait::pause_after(milliseconds(500)), milliseconds(2'100));
-    EXPECT_EQ(RoomWait::pause_after(milliseconds(36'000)), milliseconds(5'000));
+    EXPECT_EQ(DiskFullRetry::pause_after(milliseconds(0)), milliseconds(100));
+    EXPECT_EQ(DiskFullRetry::pause_after(milliseconds(500)), milliseconds(2'100));
+    EXPECT_EQ(DiskFullRetry::pause_after(milliseconds(36'000)), milliseconds(5'000));
 }
 
 }  // namespace

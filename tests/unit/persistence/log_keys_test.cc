@@ -7,8 +7,8 @@
 #include <fstream>
 
 #include "persistence/failure.h"
-#include "persistence/log/log_store.h"
 #include "persistence/lmdb/record.h"
+#include "persistence/log/log_store.h"
 #include "persistence/state/state_store.h"
 #include "persistence/survivor.h"
 #include "tests/unit/persistence/scratch.h"
@@ -31,7 +31,7 @@ protected:
     Result<LogStore, StorageError> open() const {
         return LogStore::open({data, small_map}, sample_identity());
     }
-    std::string refusal() const {
+    std::string open_error() const {
         const auto opened = open();
         return opened ? "" : opened.error().what;
     }
@@ -52,7 +52,7 @@ protected:
         log.commit(records);
     }
 
-    void damage_key(std::uint64_t offset, std::uint64_t bits) const {
+    void corrupt_key(std::uint64_t offset, std::uint64_t bits) const {
         const auto at = file_bytes(log_file).find(packed(base + offset));
         ASSERT_NE(at, std::string::npos);
         write_key(at, (base + offset) ^ bits);
@@ -66,7 +66,7 @@ protected:
 
     // Adds entries until the table has a branch page, and raises a key in that page. Returns a slot
     // that is now hidden.
-    Slot grow_and_damage_a_branch(LogStore& log) const {
+    Slot grow_and_corrupt_branch(LogStore& log) const {
         std::vector<Record> records;
         for (std::uint64_t slot = base + 12; slot <= base + 40; ++slot) {
             records.emplace_back(ChosenRecord{{slot}, {std::string(1'000, 'v')}});
@@ -86,7 +86,7 @@ protected:
                 return {slot + 1};
             }
         }
-        ADD_FAILURE() << "no page stands above the entries";
+        ADD_FAILURE() << "the table has no branch page";
         return {};
     }
 
@@ -95,23 +95,23 @@ protected:
     std::filesystem::path log_file = data / "log" / "data.mdb";
 };
 
-TEST_F(LogWithGaps, IsRefusedWhicheverBitOfAKeyIsDamaged) {
+TEST_F(LogWithGaps, IsRefusedWhicheverBitOfAKeyIsCorrupt) {
     const std::string intact = file_bytes(log_file);
     for (const std::uint64_t offset : offsets) {
         for (int bit = 0; bit < 64; ++bit) {
-            damage_key(offset, std::uint64_t{1} << bit);
-            ASSERT_THAT(refusal(), HasSubstr("index key of a log entry"))
+            corrupt_key(offset, std::uint64_t{1} << bit);
+            ASSERT_THAT(open_error(), HasSubstr("index key of a log entry"))
                 << offset << ", bit " << bit;
             write_file(log_file, intact);
         }
     }
-    EXPECT_EQ(refusal(), "");
+    EXPECT_EQ(open_error(), "");
 }
 
 TEST_F(LogWithGaps, IsRefusedWhenItsLastKeyLeadsFarAhead) {
-    damage_key(11, 0x0101'0000'0000'0000);
+    corrupt_key(11, 0x0101'0000'0000'0000);
 
-    EXPECT_THAT(refusal(), HasSubstr("index key of a log entry"));
+    EXPECT_THAT(open_error(), HasSubstr("index key of a log entry"));
 }
 
 // New pieces would otherwise reuse the numbers of existing ones.
@@ -122,12 +122,12 @@ TEST_F(LogWithGaps, IsRefusedWhenTheKeyOfItsLastPieceIsTooLow) {
     ASSERT_NE(at, std::string::npos);
     write_key(at + 2, 0);
 
-    EXPECT_THAT(refusal(), HasSubstr("index key of a log entry"));
+    EXPECT_THAT(open_error(), HasSubstr("index key of a log entry"));
 }
 
-TEST_F(LogWithGaps, IsNoWitnessForARecoveryWithADamagedKey) {
+TEST_F(LogWithGaps, IsUnusableForARecoveryIfAKeyIsCorrupt) {
     { const StateStore state = StateStore::open({data, sample_identity(), small_map}).value(); }
-    damage_key(11, 1);
+    corrupt_key(11, 1);
 
     const auto log = Survivor::open(data).value().read_log(std::nullopt);
 
@@ -135,7 +135,7 @@ TEST_F(LogWithGaps, IsNoWitnessForARecoveryWithADamagedKey) {
     EXPECT_THAT(log.error().what, HasSubstr("index key of a log entry"));
 }
 
-TEST_F(LogWithGaps, GoesOnWhenOnlyValuesAreDamaged) {
+TEST_F(LogWithGaps, OpensWhenOnlyValuesAreCorrupt) {
     for (const char* value : {"value 1.", "value 6.", "value 7.", "value 11."}) {
         ASSERT_GT(flip(log_file, value), 0U);
     }
@@ -144,26 +144,26 @@ TEST_F(LogWithGaps, GoesOnWhenOnlyValuesAreDamaged) {
                 ElementsAre(Slot{base + 1}, Slot{base + 6}, Slot{base + 7}, Slot{base + 11}));
 }
 
-TEST_F(LogWithGaps, EndsAtACutThatAKeyWouldStopForGood) {
-    const auto cut_after_damage = [this] {
+TEST_F(LogWithGaps, ExitsIfACorruptKeyBlocksATruncation) {
+    const auto truncate_after_corruption = [this] {
         LogStore log = open().value();
-        damage_key(2, std::uint64_t{1} << 50);
+        corrupt_key(2, std::uint64_t{1} << 50);
         log.cut({base + 7});
     };
 
-    EXPECT_EXIT(cut_after_damage(), ExitedWithCode(storage_exit_code),
+    EXPECT_EXIT(truncate_after_corruption(), ExitedWithCode(storage_exit_code),
                 "failed to truncate.*rejoin it");
 }
 
-TEST_F(LogWithGaps, CallsAnEntryDamagedThatNoSearchFindsAndIsRefusedAfterwards) {
+TEST_F(LogWithGaps, ReportsAnUnsearchableEntryAsCorruptAndIsRefusedAfterwards) {
     {
         LogStore log = open().value();
-        const Slot hidden = grow_and_damage_a_branch(log);
+        const Slot hidden = grow_and_corrupt_branch(log);
 
-        EXPECT_TRUE(log.is_damaged(hidden)) << "or who lacks it waits for ever";
+        EXPECT_TRUE(log.is_damaged(hidden)) << "or a peer that needs it waits forever";
     }
 
-    EXPECT_THAT(refusal(), HasSubstr("index key of a log entry"));
+    EXPECT_THAT(open_error(), HasSubstr("index key of a log entry"));
 }
 
 }  // namespace

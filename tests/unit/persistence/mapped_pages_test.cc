@@ -44,7 +44,7 @@ TEST(MappedPages, LeaveTheProcessAndCanBeReadAgain) {
     ::munmap(map, mapped_bytes);
 }
 
-TEST(MappedPages, OfTheProgramItselfAreLeftAlone) {
+TEST(MappedPages, ThatArePrivateAreKept) {
     const std::string own(mapped_bytes, 'x');
 
     MappedPages(own.data()).release();

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 #include <sys/stat.h>
 
+#include <chrono>
 #include <filesystem>
 #include <memory>
 #include <optional>
@@ -31,7 +32,7 @@ protected:
 
         bool step(std::uint64_t bytes = step_bytes) {
             chain.sweep();
-            const bool has_stepped = merge_a_step_in_place(folder, seal, chain, bytes, [] {});
+            const bool has_stepped = merge_step_in_place(folder, seal, chain, bytes, [] {});
             chain.sweep();
             return has_stepped;
         }
@@ -59,15 +60,15 @@ protected:
     std::uint64_t bytes_taken() const {
         std::uint64_t bytes = 0;
         for (const auto& name : names()) {
-            struct stat facts {};
-            ::stat(path_of(name).c_str(), &facts);
-            bytes += static_cast<std::uint64_t>(facts.st_blocks) * S_BLKSIZE;
+            struct stat info {};
+            ::stat(path_of(name).c_str(), &info);
+            bytes += static_cast<std::uint64_t>(info.st_blocks) * S_BLKSIZE;
         }
         return bytes;
     }
 };
 
-TEST_F(MergeInPlace, FreesWhatItHasPassedAndEndsInOneFile) {
+TEST_F(MergeInPlace, FreesItsInputAndEndsInOneFile) {
     commit_two();
     const std::uint64_t before = bytes_taken();
     const auto opened = open_chain();
@@ -83,10 +84,10 @@ TEST_F(MergeInPlace, FreesWhatItHasPassedAndEndsInOneFile) {
     EXPECT_GT(steps, 8);
     EXPECT_THAT(names(), testing::ElementsAre("1-2.rows"));
     EXPECT_LT(bytes_taken(), 4'100'000U);
-    expect_the_model(open());
+    expect_model(open());
 }
 
-TEST_F(MergeInPlace, IsItsModelAfterEachStepAndBesideCommits) {
+TEST_F(MergeInPlace, MatchesTheModelAfterEachStepAndCommit) {
     Prng prng(11);
     int parts = 0;
     for (int round = 0; round < 300; ++round) {
@@ -106,43 +107,43 @@ TEST_F(MergeInPlace, IsItsModelAfterEachStepAndBesideCommits) {
         for (auto steps = prng.below(3); steps > 0; --steps) opened->step(prng.below(100'000));
         parts += opened->chain.files_in_place() != 0 ? 1 : 0;
         opened.reset();
-        expect_the_model(open());
+        expect_model(open());
         ASSERT_TRUE(read_whole(*store().snapshot().value(), 1 + prng.below(50'000)) == model);
     }
     EXPECT_GT(parts, 100);
 }
 
-TEST_F(MergeInPlace, KeepsARowGoneWhoseLastWordIsFreed) {
+TEST_F(MergeInPlace, KeepsARowDeletedAfterItsDeletionIsFreed) {
     commit({{"a", 1}, {"b", 1}, {"c", 1}});
     commit({{"a", std::nullopt}});
 
     ASSERT_TRUE(open_chain()->step(0));
 
     EXPECT_EQ(std::filesystem::file_size(path_of("1-2.rows.part")), 0U);
-    expect_the_model(open());
+    expect_model(open());
 }
 
-TEST_F(MergeInPlace, GoesOnAfterAStartThatFindsTheRestOfAStep) {
+TEST_F(MergeInPlace, ResumesAfterACrashDuringAStep) {
     begin_merge();
     write_file(path_of("1-2.rows.part"),
                file_bytes(path_of("1-2.rows.part")) + std::string(5'000'000, 'x'));
-    expect_the_model(StateStore::open_to_read(folder.path()).value());
+    expect_model(StateStore::open_to_read(folder.path()).value());
 
     tidy();
 
     EXPECT_THAT(names(), testing::ElementsAre("1-2.rows"));
-    expect_the_model(open());
+    expect_model(open());
 }
 
-TEST_F(MergeInPlace, RemovesAPartWithoutANoteAndANoteBehindItsEnd) {
+TEST_F(MergeInPlace, RemovesOrphanedPartAndProgressFiles) {
     begin_merge();
-    const std::string note = file_bytes(path_of("1-2.rows.note"));
+    const std::string progress = file_bytes(path_of("1-2.rows.note"));
     tidy();
     commit({{"a", 1}});
-    write_file(path_of("1-2.rows.note"), note);
+    write_file(path_of("1-2.rows.note"), progress);
     write_file(path_of("1-3.rows.part"), "torn");
 
-    expect_the_model(open());
+    expect_model(open());
     tidy();
 
     EXPECT_THAT(names(), testing::ElementsAre("1-2.rows", "3-3.rows"));
@@ -152,20 +153,22 @@ TEST_F(MergeInPlace, FreesNothingThatASnapshotReads) {
     commit(many(200, 100'000));
     commit(many(20, 100'000));
     close();
-    StateFiles files(path_of(""), owner, small_map);
+    StateEnvironment environment(folder.path() / "state");
+    ASSERT_FALSE(environment.open(owner, small_map, 0));
+    RowFileBackend files(environment);
     const Model before = model;
-    auto of_sources = files.snapshot();
-    ASSERT_TRUE(files.merge_in_place([] {}));
-    auto of_part = files.snapshot();
-    EXPECT_FALSE(files.wants_tidying());
-    while (files.chain().files_in_place() != 0) ASSERT_TRUE(files.merge_in_place([] {}));
+    auto sources_snapshot = files.snapshot().value();
+    ASSERT_TRUE(files.compactor().step_in_place([] {}));
+    auto part_snapshot = files.snapshot().value();
+    EXPECT_FALSE(files.compactor().has_work());
+    while (files.chain().files_in_place() != 0) ASSERT_TRUE(files.compactor().step_in_place([] {}));
 
-    files.replace(rows_for({{"other", 1}}), {.applied = slot});
+    files.replace_within(std::chrono::seconds(0), rows_for({{"other", 1}}), {.applied = slot});
 
-    EXPECT_TRUE(read_whole(*std::exchange(of_sources, nullptr)) == before);
-    files.tidy([] {});
-    EXPECT_TRUE(read_whole(*std::exchange(of_part, nullptr)) == before);
-    files.tidy([] {});
+    EXPECT_TRUE(read_whole(*std::exchange(sources_snapshot, nullptr)) == before);
+    files.compact([] {});
+    EXPECT_TRUE(read_whole(*std::exchange(part_snapshot, nullptr)) == before);
+    files.compact([] {});
     EXPECT_THAT(names(), testing::ElementsAre("1-3.rows"));
     EXPECT_LT(files.file_bytes(), 10'000U);
 }
@@ -181,14 +184,16 @@ TEST_F(MergeInPlace, LeavesNewerFilesToOtherMergesWhileASnapshotHoldsItUp) {
 
     EXPECT_EQ(names().count("1-2.rows.note"), 1U);
     EXPECT_LE(names().size(), 4 + MergePlan::files_max);
-    expect_the_model(store());
+    expect_model(store());
 }
 
-TEST_F(MergeInPlace, RestsBesideAHardLinkAndFreesItsBlocksAfterwards) {
+TEST_F(MergeInPlace, PausesWhileAFileHasAHardLink) {
     commit(many(300, 100'000));
     commit(many(20, 100'000));
     close();
-    StateFiles files(path_of(""), owner, small_map);
+    StateEnvironment environment(folder.path() / "state");
+    ASSERT_FALSE(environment.open(owner, small_map, 0));
+    RowFileBackend files(environment);
     const std::string whole = file_bytes(path_of("1-1.rows"));
     const std::uint64_t before = bytes_taken();
     const auto link = folder.path() / "link";
@@ -197,36 +202,37 @@ TEST_F(MergeInPlace, RestsBesideAHardLinkAndFreesItsBlocksAfterwards) {
             std::filesystem::create_hard_link(path_of("1-1.rows"), link);
     };
     make_link();
-    EXPECT_FALSE(files.merge_in_place([] {}));
+    EXPECT_FALSE(files.compactor().step_in_place([] {}));
     std::filesystem::remove(link);
-    ASSERT_TRUE(files.merge_in_place(make_link));
+    ASSERT_TRUE(files.compactor().step_in_place(make_link));
 
-    EXPECT_FALSE(files.merge_in_place([] {}));
+    EXPECT_FALSE(files.compactor().step_in_place([] {}));
 
     EXPECT_TRUE(file_bytes(link) == whole);
     std::filesystem::remove(link);
     std::uint64_t at_first = 0;
-    EXPECT_TRUE(files.merge_in_place([&] { at_first = at_first == 0 ? bytes_taken() : at_first; }));
+    EXPECT_TRUE(files.compactor().step_in_place(
+        [&] { at_first = at_first == 0 ? bytes_taken() : at_first; }));
     EXPECT_LE(at_first, before);
 }
 
 TEST_F(MergeInPlace, IsRefusedWithoutOneOfItsFiles) {
     begin_merge();
     for (const std::string& name : names()) {
-        const std::string sound = file_bytes(path_of(name));
+        const std::string intact = file_bytes(path_of(name));
         std::filesystem::remove(path_of(name));
-        EXPECT_NE(refusal_of(open()), "") << name;
+        EXPECT_NE(load_error(open()), "") << name;
         EXPECT_FALSE(store().go_back(1, 2)) << name;
 
-        write_file(path_of(name), sound.substr(0, sound.size() - 1));
-        EXPECT_THAT(refusal_of(open()), testing::HasSubstr(name + " is corrupt"));
+        write_file(path_of(name), intact.substr(0, intact.size() - 1));
+        EXPECT_THAT(load_error(open()), testing::HasSubstr(name + " is corrupt"));
         EXPECT_FALSE(store().go_back(1, 2)) << name;
-        write_file(path_of(name), sound);
+        write_file(path_of(name), intact);
     }
-    expect_the_model(open());
+    expect_model(open());
 }
 
-TEST_F(MergeInPlace, GoesBackToItsSourcesAndNoFurther) {
+TEST_F(MergeInPlace, RollsBackToItsSourcesAndNoFurther) {
     begin_merge();
     const Model before = model;
     commit({{"marked", 1}});
@@ -236,7 +242,7 @@ TEST_F(MergeInPlace, GoesBackToItsSourcesAndNoFurther) {
 
     model = before;
     slot = 2;
-    expect_the_model(store());
+    expect_model(store());
     ASSERT_GT(flip(path_of("2-2.rows"), "k9"), 0U);
     EXPECT_FALSE(open().go_back(1, 3));
 }

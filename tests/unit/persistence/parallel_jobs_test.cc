@@ -12,19 +12,19 @@
 namespace gavel::persistence {
 namespace {
 
-TEST(SharedWork, PreparesEachJobOnceAndFinishesThemInOrderHere) {
+TEST(ParallelJobs, PreparesEachJobOnceAndFinishesThemInOrderHere) {
     for (const std::size_t threads : {0U, 1U, 2U, 5U}) {
         for (const std::size_t jobs : {0U, 1U, 3U, 500U}) {
             std::vector<int> prepared(jobs);
             std::vector<std::size_t> finished;
             const auto here = std::this_thread::get_id();
 
-            share_work({jobs, threads, [&](std::size_t job) { ++prepared[job]; },
-                        [&](std::size_t job) {
-                            EXPECT_EQ(prepared[job], 1);
-                            EXPECT_EQ(std::this_thread::get_id(), here);
-                            finished.push_back(job);
-                        }});
+            run_in_parallel({jobs, threads, [&](std::size_t job) { ++prepared[job]; },
+                             [&](std::size_t job) {
+                                 EXPECT_EQ(prepared[job], 1);
+                                 EXPECT_EQ(std::this_thread::get_id(), here);
+                                 finished.push_back(job);
+                             }});
 
             std::vector<std::size_t> all(jobs);
             std::iota(all.begin(), all.end(), 0);
@@ -33,7 +33,7 @@ TEST(SharedWork, PreparesEachJobOnceAndFinishesThemInOrderHere) {
     }
 }
 
-TEST(SharedWork, ThrowsForTheFirstJobThoughALaterOneFailsSooner) {
+TEST(ParallelJobs, ThrowsForTheFirstJobThoughALaterOneFailsSooner) {
     std::promise<void> later_fails;
     const auto prepare = [&](std::size_t job) {
         if (job == 4) {
@@ -47,15 +47,16 @@ TEST(SharedWork, ThrowsForTheFirstJobThoughALaterOneFailsSooner) {
     };
     std::size_t finished = 0;
 
-    EXPECT_THROW(share_work({9, 2, prepare, [&](std::size_t) { ++finished; }}), std::range_error);
+    EXPECT_THROW(run_in_parallel({9, 2, prepare, [&](std::size_t) { ++finished; }}),
+                 std::range_error);
 
     EXPECT_EQ(finished, 3U);
 }
 
-TEST(SharedWork, ThrowsWhatTheFinishThrows) {
+TEST(ParallelJobs, ThrowsWhatTheFinishThrows) {
     const auto finish = [](std::size_t) { throw std::range_error("no memory"); };
 
-    EXPECT_THROW(share_work({1'000, 3, [](std::size_t) {}, finish}), std::range_error);
+    EXPECT_THROW(run_in_parallel({1'000, 3, [](std::size_t) {}, finish}), std::range_error);
 }
 
 }  // namespace

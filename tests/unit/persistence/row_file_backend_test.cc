@@ -2,13 +2,11 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <sys/resource.h>
 
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <optional>
-#include <stdexcept>
 #include <string>
 #include <utility>
 #include <vector>
@@ -31,7 +29,7 @@ TEST_F(StateInFiles, ThatIsFreshHoldsNothing) {
     EXPECT_EQ(store().snapshot().value(), nullptr);
 }
 
-TEST_F(StateInFiles, IsItsModelThroughCommitsMergesSnapshotsAndStarts) {
+TEST_F(StateInFiles, MatchesTheModelThroughCommitsMergesSnapshotsAndRestarts) {
     Prng prng(7);
     std::unique_ptr<StateReader> snapshot;
     Model at_snapshot;
@@ -57,14 +55,14 @@ TEST_F(StateInFiles, IsItsModelThroughCommitsMergesSnapshotsAndStarts) {
             ASSERT_TRUE(read_whole(*snapshot, 1 + prng.below(50'000)) == at_snapshot);
         }
         snapshot.reset();
-        if (prng.chance(50)) expect_the_model(open());
+        if (prng.chance(50)) expect_model(open());
         ASSERT_EQ(store().replaced(), replaced);
         snapshot = store().snapshot().value();
         at_snapshot = model;
     }
     snapshot.reset();
     close();
-    expect_the_model(StateStore::open_to_read(folder.path()).value());
+    expect_model(StateStore::open_to_read(folder.path()).value());
 }
 
 TEST_F(StateInFiles, GivesASnapshotFromAnyRowOn) {
@@ -91,10 +89,10 @@ TEST_F(StateInFiles, WritesLittleForASmallCommit) {
     }
 
     EXPECT_EQ(std::filesystem::last_write_time(path_of("1-1.rows")), large);
-    expect_the_model(open());
+    expect_model(open());
 }
 
-TEST_F(StateInFiles, KeepsARowGoneThroughAMergeOfTheNewerFiles) {
+TEST_F(StateInFiles, KeepsARowDeletedThroughAMergeOfTheNewerFiles) {
     commit(many(10, 10'000));
     commit({{"k3", std::nullopt}});
     for (std::size_t round = 1; round < MergePlan::files_max; ++round) commit({{"small", 10}});
@@ -102,7 +100,7 @@ TEST_F(StateInFiles, KeepsARowGoneThroughAMergeOfTheNewerFiles) {
     tidy();
 
     EXPECT_THAT(names(), ElementsAre("1-1.rows", "2-13.rows"));
-    expect_the_model(open());
+    expect_model(open());
 }
 
 TEST_F(StateInFiles, StaysBoundedThoughCommitsLeaveNoTimeToTidy) {
@@ -112,19 +110,19 @@ TEST_F(StateInFiles, StaysBoundedThoughCommitsLeaveNoTimeToTidy) {
     }
     for (int round = 0; round < 100; ++round) {
         commit({{"small", 10}});
-        ASSERT_LE(names().size(), MergePlan::files_max + MergePlan::commits_beside_max + 2);
+        ASSERT_LE(names().size(), MergePlan::files_max + MergePlan::concurrent_commits_max + 2);
     }
-    expect_the_model(open());
+    expect_model(open());
 }
 
-TEST_F(StateInFiles, CountsTheRowsThatAreThereAndGivesTheRoomOfOthersBack) {
+TEST_F(StateInFiles, CountsLiveRowsAndFreesTheSpaceOfOthers) {
     commit(many(50'000, 200));
     const auto bytes = static_cast<double>(bytes_of_files());
     const std::uint64_t counted = store().bytes_used();
     EXPECT_NEAR(static_cast<double>(counted), bytes, bytes / 20);
     commit(many(50'000, 200));
     EXPECT_EQ(store().bytes_used(), counted);
-    expect_the_model(open());
+    expect_model(open());
     EXPECT_EQ(store().bytes_used(), counted);
 
     commit(many(50'000, std::nullopt));
@@ -134,7 +132,7 @@ TEST_F(StateInFiles, CountsTheRowsThatAreThereAndGivesTheRoomOfOthersBack) {
     EXPECT_LT(bytes_of_files(), 1'000U);
 }
 
-TEST_F(StateInFiles, FreesAReplacedFileBitByBitUnlessItHasAnotherName) {
+TEST_F(StateInFiles, FreesAReplacedFileGraduallyUnlessItHasAHardLink) {
     commit(many(70, 100'000));
     commit(many(60, 100'000));
     open();
@@ -171,7 +169,7 @@ TEST_F(StateInFiles, KeepsAndCountsWhatASnapshotReads) {
     EXPECT_LT(store().look().space.file_bytes, 10'000U);
 }
 
-TEST_F(StateInFiles, SparesASnapshotALargeMergeWhereRoomIsShort) {
+TEST_F(StateInFiles, DelaysALargeMergeForASnapshotWhenSpaceIsShort) {
     commit(many(28, 1U << 20U));
     const auto snapshot = store().snapshot().value();
 
@@ -209,7 +207,7 @@ TEST_F(StateInFiles, IgnoresAndThenRemovesWhatACrashLeftOfAMerge) {
     write_file(path_of("3-3.rows.new"), "torn");
     write_file(path_of("notes.rows"), "not ours");
 
-    expect_the_model(open());
+    expect_model(open());
     EXPECT_EQ(names().size(), 4U) << "a start that may yet be refused removes nothing";
     EXPECT_GT(store().look().space.file_bytes, merged_away.size()) << "they are its own";
     tidy();
@@ -218,18 +216,18 @@ TEST_F(StateInFiles, IgnoresAndThenRemovesWhatACrashLeftOfAMerge) {
     EXPECT_LT(store().look().space.file_bytes, merged_away.size());
 }
 
-TEST_F(StateInFiles, NoticesEachDamagedByteAndEachShorterFile) {
+TEST_F(StateInFiles, DetectsEveryCorruptByteAndTruncation) {
     commit({{"a", 3}, {"b", std::nullopt}});
     close();
-    const std::string sound = file_bytes(path_of("1-1.rows"));
+    const std::string intact = file_bytes(path_of("1-1.rows"));
 
-    for (std::size_t at = 0; at < sound.size(); ++at) {
-        std::string flipped = sound;
+    for (std::size_t at = 0; at < intact.size(); ++at) {
+        std::string flipped = intact;
         flipped[at] = static_cast<char>(flipped[at] ^ 0x10);
-        for (const std::string& damaged : {flipped, sound.substr(0, at)}) {
-            write_file(path_of("1-1.rows"), damaged);
+        for (const std::string& corrupt : {flipped, intact.substr(0, at)}) {
+            write_file(path_of("1-1.rows"), corrupt);
             const auto state = StateStore::open_to_read(folder.path()).value();
-            ASSERT_THAT(refusal_of(state), HasSubstr("file 1-1.rows is corrupt")) << at;
+            ASSERT_THAT(load_error(state), HasSubstr("file 1-1.rows is corrupt")) << at;
             const auto snapshot = state.snapshot();
             ASSERT_TRUE(!snapshot || !(*snapshot)->read({}, 1'000)) << at;
         }
@@ -241,62 +239,62 @@ TEST_F(StateInFiles, RefusesAFileUnderAnotherNameOrOfAnotherMember) {
     commit({{"a", 2}});
     const std::string first = file_bytes(path_of("1-1.rows"));
     write_file(path_of("2-2.rows"), first);
-    EXPECT_THAT(refusal_of(open()), HasSubstr("file 2-2.rows is corrupt"));
+    EXPECT_THAT(load_error(open()), HasSubstr("file 2-2.rows is corrupt"));
 
     close();
     std::filesystem::remove_all(path_of(""));
     ++owner.incarnation;
     open();
     write_file(path_of("1-1.rows"), first);
-    EXPECT_THAT(refusal_of(open()), HasSubstr("file 1-1.rows is corrupt"));
+    EXPECT_THAT(load_error(open()), HasSubstr("file 1-1.rows is corrupt"));
 }
 
-TEST_F(StateInFiles, GoesBackBeforeADamagedFileOnlyIfTheLogHoldsTheRest) {
+TEST_F(StateInFiles, RollsBackBeforeACorruptFileOnlyIfTheLogHoldsTheRest) {
     commit({{"a", 1}});
     const Model first = model;
     commit({{"marked", 1}});
     commit({{"c", 1}});
-    EXPECT_FALSE(store().go_back(1, 3)) << "nothing is damaged";
+    EXPECT_FALSE(store().go_back(1, 3)) << "nothing is corrupt";
     std::string bytes = file_bytes(path_of("2-2.rows"));
     bytes[bytes.find("marked")] = 'b';
     write_file(path_of("2-2.rows"), bytes);
 
-    EXPECT_FALSE(open().go_back(3, 3)) << "the log is cut";
+    EXPECT_FALSE(open().go_back(3, 3)) << "the log is truncated";
     EXPECT_FALSE(store().go_back(2, 2)) << "the log ends before the state";
     EXPECT_EQ(names().size(), 3U);
     ASSERT_TRUE(store().go_back(2, 3));
 
     model = first;
     slot = 1;
-    expect_the_model(store());
+    expect_model(store());
     EXPECT_THAT(names(), ElementsAre("1-1.rows"));
 }
 
-TEST_F(StateInFiles, GoesBackBeforeAMissingFile) {
+TEST_F(StateInFiles, RollsBackBeforeAMissingFile) {
     commit({{"a", 1}});
     const Model first = model;
     commit({{"b", 1}});
     commit({{"c", 1}});
     std::filesystem::remove(path_of("2-2.rows"));
     EXPECT_TRUE(store().look().lost_a_file);
-    EXPECT_THAT(refusal_of(open()), HasSubstr("file before 3-3.rows is missing"));
+    EXPECT_THAT(load_error(open()), HasSubstr("file before 3-3.rows is missing"));
 
     ASSERT_TRUE(store().go_back(1, 3));
 
     model = first;
     slot = 1;
     commit({{"d", 1}});
-    expect_the_model(open());
+    expect_model(open());
 }
 
-TEST_F(StateInFiles, DoesNotGoBackBeforeItsFirstFile) {
+TEST_F(StateInFiles, DoesNotRollBackBeforeItsFirstFile) {
     commit({{"marked", 1}});
     ASSERT_GT(flip(path_of("1-1.rows"), "marked"), 0U);
 
     EXPECT_FALSE(open().go_back(1, 1));
 }
 
-TEST_F(StateInFiles, DoesNotGoBackWhereAFileBehindTheDamageIsAheadOfTheLog) {
+TEST_F(StateInFiles, DoesNotRollBackIfAFileAfterTheCorruptionIsAheadOfTheLog) {
     for (const char* key : {"a", "b", "c"}) commit({{key, 1}});
     write_file(path_of("2-2.rows"), "no foot");
 
@@ -306,7 +304,7 @@ TEST_F(StateInFiles, DoesNotGoBackWhereAFileBehindTheDamageIsAheadOfTheLog) {
     EXPECT_TRUE(store().go_back(1, 3));
 }
 
-TEST_F(StateInFiles, AsksForAllRowsWhenAMergeMeetsDamage) {
+TEST_F(StateInFiles, AsksForAllRowsWhenAMergeFindsCorruption) {
     replace(many(20, 100'000));
     commit(many(20, 1));
     ASSERT_GT(flip(path_of("1-1.rows"), "k19"), 0U);
@@ -317,16 +315,16 @@ TEST_F(StateInFiles, AsksForAllRowsWhenAMergeMeetsDamage) {
     EXPECT_EQ(store().damage(), "1-1.rows");
     commit({{"k0", 2}});  // A commit may already be queued.
     ASSERT_TRUE(store().wants_all_rows(1'000));
-    EXPECT_FALSE(store().wants_all_rows(1ULL << 60U)) << "no volume has room for these rows";
+    EXPECT_FALSE(store().wants_all_rows(1ULL << 60U)) << "no volume has space for these rows";
     const auto rows = rows_for(many(20, 3));
     store().write_anew(rows, {.applied = slot});
     EXPECT_FALSE(store().damage());
     EXPECT_THAT(names(), ElementsAre("1-4.rows"));
-    expect_the_model(open());
-    EXPECT_EQ(store().replaced(), 1U) << "the log behind that slot is still of use";
+    expect_model(open());
+    EXPECT_EQ(store().replaced(), 1U) << "the log after that slot is still valid";
 }
 
-TEST_F(StateInFiles, AsksForNoRowsOverDamageInAFileThatIsReplaced) {
+TEST_F(StateInFiles, AsksForNoRowsForCorruptionInAFileThatIsReplaced) {
     commit({{"marked", 1}});
     const auto snapshot = store().snapshot().value();
     replace({{"other", 1}});
@@ -409,173 +407,6 @@ TEST_F(StateInFiles, PrefersAllRowsToAMergeWhereTheyAreFewAndTheReserveHoldsThem
     EXPECT_FALSE(store().prefers_all_rows(40, 8 * mib)) << "a stop drops the merge anyway";
 }
 
-class StateOnItsWayToFiles : public StateInFiles {
-protected:
-    void SetUp() override {
-        replace(many(30, 100'000));
-        commit({{"k1", std::nullopt}, {"more", 7}});
-        ASSERT_FALSE(store().wants_tidying());
-        store().mark(statemachine::files_level);
-    }
-
-    std::uintmax_t bytes_of_tables() const {
-        return std::filesystem::file_size(path_of("data.mdb"));
-    }
-};
-
-TEST_F(StateOnItsWayToFiles, KeepsRowsMarkAndOriginAndFreesItsTables) {
-    commit({{"after the mark", 1}});
-    EXPECT_FALSE(store().is_in_files());
-
-    tidy();
-
-    EXPECT_THAT(names(), ElementsAre("1-1.rows"));
-    EXPECT_LT(bytes_of_tables(), 1U << 20U);
-    EXPECT_FALSE(store().look().lost_a_file);
-    commit({{"k2", std::nullopt}});
-    expect_the_model(open());
-    EXPECT_EQ(store().replaced(), 1U);
-    EXPECT_EQ(store().marked(), statemachine::files_level);
-}
-
-TEST_F(StateOnItsWayToFiles, StaysInItsTablesAtAStop) {
-    std::stop_source stop;
-
-    EXPECT_FALSE(store().tidy(stop.get_token(), [&] { stop.request_stop(); }));
-
-    EXPECT_THAT(names(), ElementsAre());
-    EXPECT_FALSE(open().is_in_files());
-    expect_the_model(store());
-}
-
-// A crash between the copy and the removal of the tables leaves the same files.
-TEST_F(StateOnItsWayToFiles, LeavesItsTablesToASnapshotAndIgnoresThem) {
-    auto snapshot = store().snapshot().value();
-    const Model before = model;
-
-    tidy();
-    commit({{"k2", std::nullopt}});
-
-    EXPECT_TRUE(read_whole(*snapshot) == before);
-    EXPECT_GT(store().bytes_held(), 2'000'000U);
-    snapshot.reset();
-    expect_the_model(open());
-    EXPECT_GT(bytes_of_tables(), 2'000'000U);
-    tidy();
-    EXPECT_LT(bytes_of_tables(), 1U << 20U);
-}
-
-TEST_F(StateOnItsWayToFiles, MakesNoRemovedFolderAnewForItsEmptyTables) {
-    auto snapshot = store().snapshot().value();
-    tidy();
-    std::filesystem::remove_all(path_of(""));
-    snapshot.reset();
-
-    tidy();
-
-    EXPECT_FALSE(std::filesystem::exists(path_of("")));
-    EXPECT_TRUE(read_whole(*store().snapshot().value()) == model);
-}
-
-TEST_F(StateOnItsWayToFiles, KeepsItsTablesWhileNoDescriptorIsLeft) {
-    auto snapshot = store().snapshot().value();
-    tidy();
-    snapshot.reset();
-    rlimit usual{};
-    ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &usual), 0);
-    const rlimit none{.rlim_cur = 0, .rlim_max = usual.rlim_max};
-
-    ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &none), 0);
-    tidy();
-    ::setrlimit(RLIMIT_NOFILE, &usual);
-
-    EXPECT_GT(bytes_of_tables(), 2'000'000U);
-    open();
-    tidy();
-    EXPECT_LT(bytes_of_tables(), 1U << 20U);
-}
-
-TEST_F(StateOnItsWayToFiles, MakesNoRemovedFolderAnewForALaterMark) {
-    tidy();
-    std::filesystem::remove_all(path_of(""));
-
-    store().mark(statemachine::files_level + 1);
-
-    EXPECT_FALSE(std::filesystem::exists(path_of("")));
-}
-
-TEST_F(StateOnItsWayToFiles, StaysInItsTablesWhenARowIsDamaged) {
-    ASSERT_GT(flip(path_of("data.mdb"), "vvvvvvv"), 0U);
-
-    EXPECT_THAT(store().tidy().value_or(StorageError{}).what, HasSubstr("is corrupt"));
-
-    EXPECT_FALSE(store().is_in_files());
-    EXPECT_FALSE(store().wants_tidying());
-}
-
-TEST(MergePlan, AllowsLessThatIsStaleWhereRoomIsShort) {
-    const auto allowed = [](std::uint64_t room_mib) {
-        return MergePlan{.live_bytes = 80U << 20U, .room_bytes = room_mib << 20U}
-                   .stale_bytes_max() >>
-               20U;
-    };
-    EXPECT_EQ(allowed(10'000), 80U);
-    EXPECT_EQ(allowed(200), 20U);
-    EXPECT_EQ(allowed(100), 10U);
-}
-
-TEST(MergePlan, MergesBeforeACommitTakesTheRoomForIt) {
-    constexpr std::uint64_t mib = 1U << 20U;
-    const std::vector<std::uint64_t> files{64 * mib, 4 * mib};
-    const MergePlan plan{.file_bytes = files, .live_bytes = 64 * mib};
-
-    EXPECT_FALSE(plan.merges_all());
-    EXPECT_FALSE(plan.must_merge_before(4 * mib, 80 * mib));
-    EXPECT_TRUE(plan.must_merge_before(6 * mib, 80 * mib));
-    EXPECT_FALSE(
-        (MergePlan{.file_bytes = files, .live_bytes = 68 * mib}.must_merge_before(6 * mib, 0)))
-        << "nothing is stale";
-}
-
-TEST(MergePlan, TakesTheNewestFilesThatFitWhereAllDoNot) {
-    constexpr std::uint64_t mib = 1U << 20U;
-    const std::vector<std::uint64_t> files{900 * mib, 400 * mib, 40 * mib, 8 * mib, 8 * mib};
-    const MergePlan plan{.file_bytes = files};
-
-    EXPECT_EQ(plan.newest_fitting(800 * mib), 3U);
-    EXPECT_EQ(plan.newest_fitting(40 * mib), 2U);
-    EXPECT_EQ(plan.newest_fitting(20 * mib), 0U);
-}
-
-TEST(MergePlan, KeepsFilesFewWithWhatFits) {
-    std::vector<std::uint64_t> files{9'000, 6'000, 4'000};
-    files.resize(MergePlan::files_max + 1, 300);
-    const MergePlan plan{.file_bytes = files};
-
-    EXPECT_EQ(plan.newest_merged(30'000), 13U);
-    EXPECT_EQ(plan.newest_merged(5'000), 10U);
-    EXPECT_EQ(plan.newest_merged(500), 0U);
-}
-
-TEST(MergePlan, WritesEachRowOfAGrowingStateAFewTimes) {
-    constexpr std::uint64_t commits = 100'000;
-    std::vector<std::uint64_t> files;
-    std::uint64_t written = 0;
-    for (std::uint64_t commit = 0; commit < commits; ++commit) {
-        files.push_back(1);
-        std::uint64_t merged = 0;
-        for (auto count = MergePlan{.file_bytes = files}.newest_merged(commits); count > 0;
-             --count) {
-            merged += files.back();
-            files.pop_back();
-        }
-        if (merged != 0) files.push_back(merged);
-        written += merged;
-        ASSERT_LE(files.size(), MergePlan::files_max);
-    }
-    EXPECT_LT(written, 12 * commits);
-}
-
 TEST_F(StateInFiles, LetsItsWriterPauseBetweenLargeRows) {
     constexpr std::size_t keys = 20;
     std::size_t calls = 0;
@@ -590,7 +421,7 @@ TEST_F(StateInFiles, LetsItsWriterPauseBetweenLargeRows) {
     ASSERT_TRUE(store().wants_tidying());
     while (store().wants_tidying()) ASSERT_FALSE(store().tidy({}, count));
     EXPECT_GE(calls, keys);
-    expect_the_model(store());
+    expect_model(store());
 }
 
 }  // namespace

@@ -14,25 +14,25 @@
 namespace gavel::persistence {
 namespace {
 
-using statemachine::ReadyRows;
+using statemachine::PreparedRows;
 
 class RowLoading : public StateInFiles {
 protected:
     // Returns the number of batches.
     std::size_t expect_each_row_once_and_in_order() {
-        std::size_t portions = 0;
+        std::size_t batches = 0;
         auto next = model.begin();
         const auto expect_next = [&](const statemachine::Row& row) {
             ASSERT_TRUE(next != model.end());
             ASSERT_EQ(row.key.key, next->first.key);
             ASSERT_TRUE(proto::encode(row.value) == (next++)->second);
         };
-        EXPECT_TRUE(open().load_ready([&](ReadyRows rows) {
-            ++portions;
-            std::move(rows).hand_over(expect_next);
+        EXPECT_TRUE(open().load_prepared([&](PreparedRows rows) {
+            ++batches;
+            std::move(rows).drain(expect_next);
         }));
         EXPECT_TRUE(next == model.end());
-        return portions;
+        return batches;
     }
 };
 
@@ -54,7 +54,7 @@ TEST_F(RowLoading, GivesTheNewestRowsOfFilesThatOverlap) {
     }
 }
 
-TEST_F(RowLoading, CopesWithStretchesWhoseRowsAreAllGone) {
+TEST_F(RowLoading, HandlesRangesWhoseRowsAreAllDeleted) {
     commit(many(12'000, 1'000));
     Changes changes = many(12'000, std::nullopt);
     changes.erase("k5000");
@@ -63,7 +63,7 @@ TEST_F(RowLoading, CopesWithStretchesWhoseRowsAreAllGone) {
     EXPECT_GT(expect_each_row_once_and_in_order(), 4U);
 }
 
-TEST_F(RowLoading, ReadsLittleTwiceBesideLargeRows) {
+TEST_F(RowLoading, ReadsLittleTwiceWhenRowsAreLarge) {
     const auto bytes_read = [] {
         std::string name;
         std::uint64_t bytes = 0;
@@ -85,15 +85,15 @@ TEST_F(RowLoading, GivesKeysInTheFormOfTheTable) {
     commit(many(6'000, 1'000));
     std::size_t kept = 0;
 
-    ASSERT_TRUE(open().load_ready([&kept](ReadyRows rows) {
-        std::move(rows).hand_over([&kept](const auto&) { ++kept; },
-                                  [](const statemachine::Row&, std::uint64_t) { FAIL(); });
+    ASSERT_TRUE(open().load_prepared([&kept](PreparedRows rows) {
+        std::move(rows).drain([&kept](const auto&) { ++kept; },
+                              [](const statemachine::Row&, std::uint64_t) { FAIL(); });
     }));
 
     EXPECT_EQ(kept, 6'000U);
 }
 
-TEST_F(RowLoading, NoticesDamageInEachStretch) {
+TEST_F(RowLoading, DetectsCorruptionInEveryRange) {
     commit(many(9'000, 1'000));
     const auto path = path_of(*names().begin());
     const auto flip = [&path](std::streamoff at) {
@@ -104,10 +104,10 @@ TEST_F(RowLoading, NoticesDamageInEachStretch) {
 
     for (std::streamoff at = 0; at < 9'000'000; at += 1'000'000) {
         flip(at);
-        EXPECT_THAT(refusal_of(open()), testing::HasSubstr("is corrupt")) << at;
+        EXPECT_THAT(load_error(open()), testing::HasSubstr("is corrupt")) << at;
         flip(at);
     }
-    EXPECT_EQ(refusal_of(open()), "");
+    EXPECT_EQ(load_error(open()), "");
 }
 
 }  // namespace

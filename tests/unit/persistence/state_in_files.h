@@ -66,7 +66,7 @@ protected:
         return changes;
     }
 
-    static std::string refusal_of(const StateStore& state) {
+    static std::string load_error(const StateStore& state) {
         const auto globals = state.load([](const statemachine::Row&) {});
         return globals ? "" : globals.error().what;
     }
@@ -81,7 +81,7 @@ protected:
             if (piece.last) return found;
         }
     }
-    void expect_the_model(const StateStore& state) const {
+    void expect_model(const StateStore& state) const {
         Model found;
         const auto globals = state.load(
             [&](const statemachine::Row& row) { found[row.key] = proto::encode(row.value); });

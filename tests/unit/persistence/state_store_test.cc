@@ -136,9 +136,9 @@ TEST_F(State, GivesKeysAsViewsButForThoseInPieces) {
         EXPECT_EQ(key, key_view_of(*std::get<Ptr<KeyValue>>(rows.at(next++).value)));
     };
 
-    const auto globals = state.load_ready([&](statemachine::ReadyRows ready) {
-        std::move(ready).hand_over(
-            [&](const statemachine::KeptKey::Owned& key) {
+    const auto globals = state.load_prepared([&](statemachine::PreparedRows ready) {
+        std::move(ready).drain(
+            [&](const statemachine::PackedKey::Owned& key) {
                 expect_next(key_view_of(*key->copy()));
                 ++views;
             },
