@@ -11,7 +11,7 @@ using namespace statemachine;  // NOLINT(google-build-using-namespace)
 
 Bulk::Bulk(World& world) : world_(world), prng_(world.settings().seed ^ 0x6275'6c6bULL) {}
 
-void Bulk::come() {
+void Bulk::send_burst() {
     for (auto left = prng_.between(1, world_.settings().bulk_commands); left > 0; --left) {
         core::Submission submission{command(), {}, std::chrono::seconds(4)};
         if (prng_.chance(20)) {

@@ -10,14 +10,14 @@ namespace gavel::simulation {
 
 class World;
 
-// Clients that send bursts of commands whose names and values are at their limits, in a corner of
-// the keys of their own. Nobody looks at their answers: what counts is what was executed
-// (Observer), and what they cost the others.
+// Clients that send bursts of commands whose names and values are at their size limits, under a key
+// prefix of their own. They do not check outcomes: the Observer checks what was executed, and the
+// other clients show what the load costs them. Owned by the World.
 class Bulk {
 public:
     explicit Bulk(World& world);
 
-    void come();
+    void send_burst();
 
 private:
     statemachine::Command command();

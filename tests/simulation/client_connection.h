@@ -19,7 +19,7 @@ public:
     // response arrives.
     using Respond = std::function<Action(const core::Core&, const core::Turn::Answer&)>;
 
-    // Both must outlive the connection.
+    // Both arguments must outlive the connection.
     ClientConnection(World& world, Prng& prng) : world_(world), prng_(prng) {}
 
     // `unknown` runs if the member stops, or if no response arrives within `limit`.

@@ -15,7 +15,7 @@ using namespace statemachine;  // NOLINT(google-build-using-namespace)
 
 namespace {
 
-// Short, so that a fault does not stop the client for most of a run.
+// The timeout is short, so that a fault does not stop the client for most of a run.
 constexpr std::chrono::milliseconds consul_timeout{400};
 constexpr Time consul_response_limit = 500 * millisecond;
 

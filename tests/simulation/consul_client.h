@@ -32,7 +32,7 @@ private:
     struct Session {
         statemachine::SessionId id{};
         Time lease_end{};
-        std::set<std::string> held{};  // Only keys that no client deletes.
+        std::set<std::string> held{};  // This contains only keys that no client deletes.
     };
 
     void schedule_next();
@@ -61,8 +61,10 @@ private:
     std::optional<Session> session_;
     statemachine::SessionId previous_session_ = statemachine::unknown_session;
     std::uint64_t values_ = 0;
-    std::map<std::string, statemachine::Revision> indexes_;  // By key, as last seen. For cas.
-    std::map<std::string, statemachine::Revision> written_;  // By key, the last acknowledged put.
+    // This holds the last seen index of each key, for use in cas operations.
+    std::map<std::string, statemachine::Revision> indexes_;
+    // This holds the revision of each key's last acknowledged put.
+    std::map<std::string, statemachine::Revision> written_;
 };
 
 }  // namespace gavel::simulation

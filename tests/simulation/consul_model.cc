@@ -36,7 +36,7 @@ Revision ConsulModel::deleted_at(const std::string& key) const {
 }
 
 void ConsulModel::check_transaction(const ConsulTransact& command, const Applied& applied) {
-    // Room checks these refusals.
+    // The Room class checks these rejections.
     if (lacks_room(applied.outcome)) return;
     const auto* outcome = std::get_if<ConsulTransacted>(&applied.outcome);
     expect(outcome != nullptr && outcome->operations.size() == command.operations.size(),
@@ -118,7 +118,7 @@ void ConsulModel::count(const Operation& operation, Verdict verdict) const {
     }
 }
 
-// A session's keys may be freed over several commands, so the events say when each one's turn is.
+// A session's keys may be freed over several commands, so the model follows the events.
 void ConsulModel::free_keys_of_ended_sessions(const Applied& applied) {
     for (const Event& event : applied.events) {
         const auto* put = std::get_if<KeyPutEvent>(&event.body);

@@ -20,15 +20,15 @@ public:
     // No other client writes keys with this prefix.
     static constexpr std::string_view prefix = "consul/";
 
-    // All must outlive the model.
+    // All arguments must outlive the model.
     ConsulModel(const statemachine::Machine& machine, const Settings& settings,
                 const Schedule& schedule, Reached& reached)
         : machine_(machine), settings_(settings), schedule_(schedule), reached_(reached) {}
 
-    // The machine has just applied the entry.
+    // Call this right after the machine has applied the entry.
     void check(const statemachine::Entry& entry, const statemachine::Applied& applied);
 
-    // The revision that stored the value, or that last deleted the key. 0 if none did.
+    // These return the revision that stored the value or last deleted the key, or 0 if none did.
     statemachine::Revision stored_at(std::string_view value) const;
     statemachine::Revision deleted_at(const std::string& key) const;
 
@@ -37,11 +37,11 @@ private:
     using Verdict = statemachine::ConsulTransacted::Verdict;
 
     struct Delay {
-        statemachine::EndKeyDelays end{};  // The command that ends it.
+        statemachine::EndKeyDelays end{};  // This command ends the delay.
         Time began{};
     };
     struct Key {
-        statemachine::Revision modified{};  // 0 if the key does not exist.
+        statemachine::Revision modified{};  // This is 0 if the key does not exist.
         std::string value{};
         statemachine::KeyMarks marks{};
     };
@@ -61,10 +61,10 @@ private:
     const Schedule& schedule_;
     Reached& reached_;
     std::map<std::string, Key> keys_;
-    std::map<std::string, Delay> delays_;  // By key.
+    std::map<std::string, Delay> delays_;  // The map is indexed by key.
     std::map<statemachine::SessionId, statemachine::OpenSession> sessions_;
-    std::map<std::string, statemachine::Revision> stored_;   // By value.
-    std::map<std::string, statemachine::Revision> deleted_;  // By key.
+    std::map<std::string, statemachine::Revision> stored_;   // The map is indexed by value.
+    std::map<std::string, statemachine::Revision> deleted_;  // The map is indexed by key.
 };
 
 }  // namespace gavel::simulation

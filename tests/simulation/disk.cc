@@ -329,7 +329,7 @@ void Disk::crash() {
         if (survives("state batch under way")) {
             write(*syncing_state_);
         } else if (settings_.sabotage == Sabotage::state_is_torn) {
-            core::RowPile& rows = syncing_state_->rows;
+            core::RowBlocks& rows = syncing_state_->rows;
             for (const std::size_t half = rows.size() / 2; rows.size() > half;) rows.pop_back();
             write(*syncing_state_);
         }

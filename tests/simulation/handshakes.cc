@@ -71,7 +71,7 @@ bool Handshakes::let_through(Member& from, std::uint64_t run, Member& to) {
 bool Handshakes::find_each_other(Member& one, Member& other) {
     if (settings_.move_every == 0) return true;
     const auto dials = [](Member& from, Member& to) {
-        return from.whereabouts().dials(to.whereabouts().place(), from.globals());
+        return from.addresses().dials(to.addresses().listen_address(), from.globals());
     };
     if (dials(one, other)) return true;
     const bool is_dialled = dials(other, one);
@@ -91,8 +91,8 @@ void Handshakes::shake_hands(Member& from, Member& to) {
     }
     if (ask(from, to)) return;
     connected_[{from.id(), to.id()}] = {from.run(), to.run()};
-    from.whereabouts().on_hello(to.id().number, to.whereabouts().place());
-    to.whereabouts().on_hello(from.id().number, from.whereabouts().place());
+    from.addresses().on_hello(to.id().number, to.addresses().listen_address());
+    to.addresses().on_hello(from.id().number, from.addresses().listen_address());
     from.on_connected(to.hello());
 }
 

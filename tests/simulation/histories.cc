@@ -100,7 +100,7 @@ void LockHistories::answer(Call call, Time now, const statemachine::Outcome& out
 }
 
 void LockHistories::answer_inspection(Call call, Time now,
-                                      const std::optional<statemachine::Machine::LockView>& lock) {
+                                      const std::optional<statemachine::LockView>& lock) {
     Lock::Output alone = Lock::free();
     SharedLock::Output::Holders holders;
     if (lock && lock->holder_count > 0) {

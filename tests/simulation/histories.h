@@ -104,8 +104,7 @@ public:
 
     // By what the command's outcome says of this lock. Forgotten if that is nothing.
     void answer(Call call, Time now, const statemachine::Outcome& outcome);
-    void answer_inspection(Call call, Time now,
-                           const std::optional<statemachine::Machine::LockView>& lock);
+    void answer_inspection(Call call, Time now, const std::optional<statemachine::LockView>& lock);
     void answer_end(Call call, Time now, bool ended);
     void forget(Call call);
 

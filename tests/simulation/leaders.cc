@@ -14,7 +14,8 @@ void Leaders::on_turn(paxos::MemberId member, const core::Core& core) {
                       .epoch = membership.epoch_of(next).number,
                       .applied = core.machine().applied()};
 
-    // Seen from the older set, whose leader has just worked: a paused one does no harm.
+    // This is counted when the older set's leader has just run, because a paused leader is
+    // harmless.
     if (std::ranges::any_of(leading_,
                             [&](const auto& other) { return other.second.epoch > now.epoch; })) {
         reached_.count("leaders of two sets at once");
@@ -26,7 +27,7 @@ void Leaders::on_turn(paxos::MemberId member, const core::Core& core) {
     at->second = now;
 }
 
-// After its own: before that it only catches up.
+// Only a LeaderStart after the leader's own counts. Before its own, it is merely catching up.
 bool Leaders::executed_another(const Leading& before, const Leading& now) const {
     const auto end = starts_.upper_bound(now.applied);
     if (end == starts_.begin()) return false;

@@ -8,25 +8,25 @@
 
 namespace gavel::simulation {
 
-// Counts what is right and rare among leaders: that two of them have majorities of their own, in
-// two sets of members, and that one executes what another began with.
+// Counts two rare but legal situations: two leaders each have a majority, in different sets of
+// members, or a leader executes another leader's LeaderStart. Owned by the Observer.
 class Leaders {
 public:
     explicit Leaders(Reached& reached) : reached_(reached) {}
 
-    // Chosen in that slot, by whoever led at that ballot.
+    // Records that the LeaderStart of this ballot was chosen in this slot.
     void on_leader_start(statemachine::Revision slot, std::uint64_t ballot) {
         starts_.emplace(slot, ballot);
     }
-    // A turn of a member ended. Every LeaderStart that it executed is known.
+    // Call this when a member's turn has ended, after recording each LeaderStart that it executed.
     void on_turn(paxos::MemberId member, const core::Core& core);
-    // It runs no more, for now.
+    // Call this when the member stops or pauses.
     void on_stop(paxos::MemberId member) { leading_.erase(member); }
 
 private:
     struct Leading {
         std::uint64_t ballot{};
-        std::uint64_t epoch{};  // Whose majority it needs next.
+        std::uint64_t epoch{};  // The leader needs a majority of this epoch for its next slot.
         statemachine::Revision applied{};
     };
 
@@ -34,7 +34,8 @@ private:
 
     Reached& reached_;
     std::map<paxos::MemberId, Leading> leading_;
-    std::map<statemachine::Revision, std::uint64_t> starts_;  // Their ballots.
+    // This holds the ballot of each LeaderStart.
+    std::map<statemachine::Revision, std::uint64_t> starts_;
 };
 
 }  // namespace gavel::simulation

@@ -19,11 +19,11 @@ void Levels::on_marked(paxos::MemberId member, statemachine::FormatLevel level) 
 
 void Levels::before(const statemachine::Entry& entry, const Globals& globals) {
     for (const auto& epoch : globals.epochs) epochs_.try_emplace(epoch.number, epoch.members);
-    const auto* rise = std::get_if<statemachine::RaiseLevel>(&entry.command);
-    is_rise_ = rise != nullptr;
-    if (rise == nullptr) {
+    const auto* raise_level = std::get_if<statemachine::RaiseLevel>(&entry.command);
+    is_raise_ = raise_level != nullptr;
+    if (raise_level == nullptr) {
         expect(proto::level_of(entry) <= globals.level, "nothing is chosen that the level lacks");
-        // It would take the date of the command before, and be as old as that one at once.
+        // Without a stamp, the command would take its predecessor's date and so be too old at once.
         expect(entry.stamp != 0 || entry.reading || entry.request.member == 0,
                "a client's command of level 1 has a stamp");
         if (globals.level > statemachine::first_level && !entry.reading) {
@@ -34,14 +34,14 @@ void Levels::before(const statemachine::Entry& entry, const Globals& globals) {
         }
         return;
     }
-    for (const auto& member : epochs_.at(rise->epoch)) {
-        expect(marked_[member.id] >= rise->level,
+    for (const auto& member : epochs_.at(raise_level->epoch)) {
+        expect(marked_[member.id] >= raise_level->level,
                "all members have marked before a rise is chosen");
     }
 }
 
 void Levels::after(const statemachine::Applied& applied, const Globals& globals) {
-    if (is_rise_ && std::holds_alternative<statemachine::EpochMismatch>(applied.outcome)) {
+    if (is_raise_ && std::holds_alternative<statemachine::EpochMismatch>(applied.outcome)) {
         reached_.count("rise without effect: the members had changed");
     }
     const statemachine::Outcome too_old =
@@ -55,19 +55,19 @@ void Levels::after(const statemachine::Applied& applied, const Globals& globals)
         }
         reached_.count(settings_.old_percent > 0 ? "level rose after an upgrade"
                                                  : "level rose in a new cluster");
-        rose_at_ = schedule_.now();
-        elapsed_at_rise_ = globals.elapsed;
+        raised_at_ = schedule_.now();
+        elapsed_at_raise_ = globals.elapsed;
     }
     if (level_ > statemachine::first_level) return check_clocks(globals);
     expect(std::abs(globals.time - epoch_ms) < day_ms, "no leap of a clock is logged at level 1");
 }
 
 void Levels::check_clocks(const Globals& globals) {
-    // Monotonic clocks run up to a twentieth too fast, and a leader may go on beside its successor.
+    // Monotonic clocks run up to 5 % too fast, and a leader may overlap with its successor.
     constexpr std::int64_t overlap_ms = 10'000;
-    const auto passed_ms = static_cast<std::int64_t>((schedule_.now() - rose_at_) / millisecond);
+    const auto passed_ms = static_cast<std::int64_t>((schedule_.now() - raised_at_) / millisecond);
     expect(std::exchange(elapsed_, globals.elapsed) <= globals.elapsed, "nothing gets younger");
-    expect(globals.elapsed - elapsed_at_rise_ <= passed_ms + passed_ms / 20 + overlap_ms,
+    expect(globals.elapsed - elapsed_at_raise_ <= passed_ms + passed_ms / 20 + overlap_ms,
            "nothing ages faster than time passes");
     const auto voters = [](const auto& epoch) {
         return std::ranges::count(epoch.second, statemachine::Role::voter,

@@ -11,14 +11,15 @@
 
 namespace gavel::simulation {
 
-// What must hold of format levels, and of the clocks of level 2, in everything that is chosen.
+// Checks the rules of format levels, and of the clocks of level 2, on every chosen command. Owned
+// by the Observer.
 class Levels {
 public:
     Levels(const Settings& settings, const Schedule& schedule, Reached& reached)
         : settings_(settings), schedule_(schedule), reached_(reached) {}
 
     void on_marked(paxos::MemberId member, statemachine::FormatLevel level);
-    // Around the execution of each command.
+    // Call these before and after the execution of each command.
     void before(const statemachine::Entry& entry, const statemachine::Globals& globals);
     void after(const statemachine::Applied& applied, const statemachine::Globals& globals);
 
@@ -29,11 +30,12 @@ private:
     const Schedule& schedule_;
     Reached& reached_;
     std::map<statemachine::MemberNumber, statemachine::FormatLevel> marked_{};
-    std::map<std::uint64_t, std::vector<statemachine::Member>> epochs_{};  // By number.
+    // This holds the members of each epoch, by its number.
+    std::map<std::uint64_t, std::vector<statemachine::Member>> epochs_{};
     statemachine::FormatLevel level_ = statemachine::first_level;
-    bool is_rise_ = false;
-    Time rose_at_ = 0;
-    statemachine::TimeMs elapsed_at_rise_ = 0;
+    bool is_raise_ = false;
+    Time raised_at_ = 0;
+    statemachine::TimeMs elapsed_at_raise_ = 0;
     statemachine::TimeMs elapsed_ = 0;
 };
 

@@ -46,7 +46,7 @@ core::Replayed replay_log(const paxos::Durable& log, statemachine::Machine& mach
 }  // namespace
 
 Member::Member(Surroundings around, paxos::MemberId id, std::uint64_t incarnation,
-               Whereabouts whereabouts)
+               MemberAddresses addresses)
     : around_(around),
       id_(id),
       prng_(around.settings.seed * 31 + id.number),
@@ -67,7 +67,7 @@ Member::Member(Surroundings around, paxos::MemberId id, std::uint64_t incarnatio
                  [this](Time took) {
                      if (core_) core_->on_log_commit(took / millisecond);
                  }}),
-      whereabouts_(std::move(whereabouts)) {
+      addresses_(std::move(addresses)) {
     disk_.replace({.incarnation = incarnation, .others = met_before(around.settings, id)});
     clock_offset_ms_ = static_cast<std::int64_t>(prng_.below(2'000));
     if (around.settings.clocks_drift) {
@@ -94,7 +94,7 @@ void Member::start() {
     around_.trace.line(around_.schedule.now(), id_.number, "starts", boot, machine.applied());
     if (boot > 1) around_.reached.count("member restarted");
     ++run_;
-    whereabouts_.start();
+    addresses_.start();
     // One that begins anew from a snapshot has them still.
     if (!others_) {
         others_.emplace(disk_.directory().others,
@@ -168,7 +168,7 @@ void Member::crash() {
     installing_.reset();
     unmet_.reset();
     others_.reset();
-    whereabouts_.stop();
+    addresses_.stop();
     crashes_once_installed_ = false;
     inbox_.clear();
     held_back_.clear();
@@ -614,7 +614,7 @@ void Member::tick() {
     core_->on_state_durable(disk_.durable_applied());
     source_->tick(monotonic());
     if (around_.settings.move_every > 0 && own_fate_.chance(5))
-        whereabouts_.tend(globals(), wall() - clock_leap_ms_);
+        addresses_.update(globals(), wall() - clock_leap_ms_);
     disk_.cut(core_->cut_point(around_.settings.log_kept, source_->fetched()));
     const auto& fetched = core_->snapshot_sink().reached();
     if (fetched.resumed > fetched_.resumed) around_.reached.count("snapshot fetch resumed");

@@ -9,15 +9,15 @@
 #include <vector>
 
 #include "base/prng.h"
-#include "core/membership/acquaintances.h"
 #include "core/core.h"
+#include "core/membership/acquaintances.h"
 #include "tests/simulation/disk.h"
+#include "tests/simulation/member_addresses.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/observer.h"
 #include "tests/simulation/reached.h"
 #include "tests/simulation/schedule.h"
 #include "tests/simulation/settings.h"
-#include "tests/simulation/whereabouts.h"
 
 namespace gavel::simulation {
 
@@ -44,7 +44,7 @@ public:
 
     // Its directory is empty, and has that incarnation.
     Member(Surroundings around, paxos::MemberId id, std::uint64_t incarnation,
-           Whereabouts whereabouts);
+           MemberAddresses addresses);
 
     paxos::MemberId id() const { return id_; }
     bool is_up() const { return core_ != nullptr; }
@@ -91,8 +91,8 @@ public:
     // An operator sees to it that it does not serve again.
     void end();
 
-    Whereabouts& whereabouts() { return whereabouts_; }
-    const Whereabouts& whereabouts() const { return whereabouts_; }
+    MemberAddresses& addresses() { return addresses_; }
+    const MemberAddresses& addresses() const { return addresses_; }
 
     // As daemon/node/node_peers.cc does it. Only while it runs.
     proto::Hello hello() const;
@@ -156,7 +156,7 @@ private:
     statemachine::FormatLevel program_ = statemachine::newest_level;
     std::uint64_t marks_in_run_ = 0;  // A mark is on its way to the disk in that run.
     bool forgetful_ = false;
-    Whereabouts whereabouts_;
+    MemberAddresses addresses_;
 
     std::uint64_t run_ = 0;  // Changed by start and crash: what was scheduled before is void.
     std::unique_ptr<core::Core> core_;

@@ -5,8 +5,8 @@
 namespace gavel::simulation {
 namespace {
 
-// A whole cluster of one.
-struct Alone {
+// A complete cluster of one member.
+struct SingleMember {
     Settings settings = Settings::of_seed(1);
     Schedule schedule{};
     Reached reached{};
@@ -16,7 +16,7 @@ struct Alone {
     Member member{{settings, schedule, network, observer, reached, trace},
                   {1},
                   5'001,
-                  Whereabouts({.member = 1, .peer_address = "10.0.0.2:7500"})};
+                  MemberAddresses({.member = 1, .peer_address = "10.0.0.2:7500"})};
 
     void run_for(Time lasts) {
         const Time until = schedule.now() + lasts;
@@ -25,9 +25,9 @@ struct Alone {
     }
 };
 
-// Whoever heals all members goes through them, and what a member does may add one.
-TEST(Member, GoesOnAfterItWasHealedAndNotWithin) {
-    Alone cluster;
+// The World iterates over the members to heal them, and a member that runs may add another one.
+TEST(Member, ResumesAfterHealReturnsAndNotDuringIt) {
+    SingleMember cluster;
     cluster.member.start();
     cluster.run_for(second);
     cluster.member.pause(60 * second);

@@ -7,7 +7,7 @@
 #include "core/membership/roster.h"
 #include "proto/codec.h"
 #include "tests/simulation/failure.h"
-#include "tests/simulation/whereabouts.h"
+#include "tests/simulation/member_addresses.h"
 
 namespace gavel::simulation {
 
@@ -38,7 +38,7 @@ statemachine::Machine Observer::fresh_machine(const Settings& settings) {
     for (std::uint16_t id = 1; id <= settings.members; ++id) {
         members.push_back({.id = id,
                            .name = "m" + std::to_string(id),
-                           .peer_address = to_string(Whereabouts::address_of(id))});
+                           .peer_address = to_string(MemberAddresses::address_of(id))});
     }
     return {settings.state_limits, settings.alpha, std::move(members)};
 }
@@ -116,7 +116,7 @@ void Observer::on_durable(MemberId member, const std::vector<paxos::Record>& rec
             expect(sabotaged_ || ballot >= seen.promised, "nothing is accepted below the promise");
             seen.promised = ballot;
             note_value(accept->slot, ballot, value);
-            Slots::Seen& in_slot = slots_.note(accept->slot);
+            Slots::Seen& in_slot = slots_.record(accept->slot);
             in_slot.accepted[member] = ballot;
             auto& acceptors = in_slot.proposals.at(ballot).acceptors;
             acceptors.insert(member);
@@ -145,7 +145,7 @@ void Observer::on_forgotten(MemberId member) {
 
 void Observer::note_value(Slot slot, Ballot ballot, const paxos::Value& value) {
     const std::uint64_t hash = hash64(value.command.view());
-    const auto [known, added] = slots_.note(slot).proposals.try_emplace(ballot);
+    const auto [known, added] = slots_.record(slot).proposals.try_emplace(ballot);
     if (added) known->second.value = hash;
     expect(known->second.value == hash, "at one ballot one value is proposed in a slot");
     if (added) check_promises(slot, ballot);
@@ -204,7 +204,7 @@ void Observer::check_promises(Slot slot, Ballot ballot) const {
 }
 
 void Observer::note_chosen(Slot slot, const paxos::Value& value) {
-    auto& chosen = slots_.note(slot).chosen;
+    auto& chosen = slots_.record(slot).chosen;
     if (chosen) return expect(*chosen == value, "one value is chosen in a slot");
     chosen = value;
     execute_chosen();
@@ -509,7 +509,7 @@ void Observer::on_answer(MemberId by, const core::Executed& answer) const {
     const auto executed = outcomes_.find(answer.revision);
     Outcome outcome = answer.outcome;
     // The answer may name another of the locks that were asked for
-    // (statemachine/deduplication/repeats.cc).
+    // (statemachine/client_response.cc).
     auto* told = std::get_if<LockRefused>(&outcome);
     if (told != nullptr && told->reason == LockRefused::Reason::held &&
         executed != outcomes_.end()) {

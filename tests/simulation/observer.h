@@ -109,7 +109,7 @@ public:
     bool all_seen_after(statemachine::Revision revision) const {
         return changes_.upper_bound(revision) == changes_.end();
     }
-    const Permits& permits() const { return rules_.permits(); }
+    const AccessModel& access_model() const { return rules_.access_model(); }
     const Archive& archive() const { return archive_; }
     const WriteLedger& writes() const { return writes_; }
     const ConsulModel& consul() const { return consul_; }

@@ -15,8 +15,8 @@ std::string title_of(const Progress& progress) {
            " on at commit " + commit();
 }
 
-// One line, after the title. False: no campaign writes such a one.
-bool take(Progress& progress, const std::string& line) {
+// Parses one line after the title. Returns false if no campaign writes such a line.
+bool parse_line(Progress& progress, const std::string& line) {
     std::istringstream words(line);
     std::string word;
     words >> word;
@@ -62,10 +62,10 @@ std::optional<std::string> resume(Progress& progress, const std::string& file) {
     if (const std::string title = title_of(progress); line != title) {
         return file + " is of another campaign: " + line + ", not " + title;
     }
-    bool sound = true;
-    while (sound && std::getline(text, line)) sound = take(progress, line);
-    if (!sound) return file + " is damaged: " + line;
-    // By a signal a seed ends before it is done.
+    bool is_valid = true;
+    while (is_valid && std::getline(text, line)) is_valid = parse_line(progress, line);
+    if (!is_valid) return file + " is damaged: " + line;
+    // A signal ends the process before the failed seed is counted as done.
     if (progress.failures.contains(progress.first + progress.done)) ++progress.done;
     return std::nullopt;
 }

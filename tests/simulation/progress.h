@@ -11,8 +11,8 @@
 
 namespace gavel::simulation {
 
-// How far a campaign came. A long one keeps it in a file and goes on from there, whatever ended it:
-// a seed that fails is noted and passed over.
+// The progress of a campaign. A long campaign saves it in a file and resumes from there, whatever
+// stopped it. A seed that fails is recorded and skipped.
 struct Progress {
     std::uint64_t first{};
     std::uint64_t count{};
@@ -20,16 +20,16 @@ struct Progress {
     Time simulated{};
     std::chrono::nanoseconds took{};
     Reached reached{};
-    std::map<std::uint64_t, std::string> failures{};  // By seed.
+    std::map<std::uint64_t, std::string> failures{};  // The map is indexed by seed.
 };
 
 std::string text_of(const Progress& progress);
 
-// Goes on from what the file says, if there is one. What is wrong with it: it is of other seeds, or
-// of another commit, at which a seed is another run.
+// Loads the progress from the file, if it exists. Returns an error if the file is corrupt, or
+// belongs to other seeds or to another commit, at which a seed gives a different run.
 std::optional<std::string> resume(Progress& progress, const std::string& file);
 
-// False: the file cannot be written. The old one is there until the new one is complete.
+// Replaces the file atomically. Returns false if it cannot be written.
 bool save(const Progress& progress, const std::string& file);
 
 }  // namespace gavel::simulation

@@ -36,7 +36,7 @@ Progress half_done() {
     return progress;
 }
 
-TEST_F(CampaignProgress, GoesOnFromWhereItWas) {
+TEST_F(CampaignProgress, ResumesFromItsFile) {
     ASSERT_TRUE(save(half_done(), file()));
 
     Progress later{.first = 10, .count = 8};
@@ -54,8 +54,8 @@ TEST_F(CampaignProgress, BeginsWithoutAFile) {
     EXPECT_EQ(fresh.done, 0U);
 }
 
-// What a signal handler appends.
-TEST_F(CampaignProgress, PassesOverTheSeedThatEndedTheProcess) {
+// The test appends what the signal handler would append.
+TEST_F(CampaignProgress, SkipsTheSeedThatKilledTheProcess) {
     ASSERT_TRUE(save(half_done(), file()));
     std::ofstream(file(), std::ios::app) << failure_report(14, "ended by SIGABRT");
 
@@ -67,14 +67,14 @@ TEST_F(CampaignProgress, PassesOverTheSeedThatEndedTheProcess) {
                                                      Pair(14, "ended by SIGABRT")));
 }
 
-TEST_F(CampaignProgress, IsNotThatOfOtherSeeds) {
+TEST_F(CampaignProgress, RejectsTheFileOfOtherSeeds) {
     ASSERT_TRUE(save(half_done(), file()));
 
     Progress other{.first = 11, .count = 8};
     EXPECT_THAT(resume(other, file()).value_or(""), HasSubstr("is of another campaign: 8 seeds"));
 }
 
-TEST_F(CampaignProgress, IsNotReadFromADamagedFile) {
+TEST_F(CampaignProgress, RejectsACorruptFile) {
     ASSERT_TRUE(save(half_done(), file()));
     std::ofstream(file(), std::ios::app) << "seed 14 fai";
 

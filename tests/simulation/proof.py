@@ -9,14 +9,14 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-# The product's code in gavel-sim. The simulator's own sources are left out: a seed that passed has shown
-# something about this code, whatever the same seed draws later.
+# These directories hold the product's code in gavel-sim. The simulator's own sources are left out, because a
+# seed that passed has shown something about this code, whatever the same seed draws later.
 TESTED = ['base', 'core', 'paxos', 'proto', 'statemachine']
 BLOCK_SECONDS_MAX = 3600
 
 
 class Refusal(Exception):
-    """Why the campaign cannot go on."""
+    """The campaign cannot continue, for the reason given."""
 
 
 @dataclass
@@ -73,12 +73,13 @@ class Proof(Outcome):
         return len(self.passed.intersection(wanted))
 
     def missing(self, wanted: range, block: int) -> list[range]:
-        """A seed that failed is among them, for the fault may have been the simulator's."""
+        """Returns the blocks of seeds to run. They include failed seeds, because the fault may have been the
+        simulator's."""
         return runs_of(set(wanted) - self.passed, block)
 
 
 def code_of(simulator: Path) -> str:
-    """A hash of the tested sources, at the commit that the program names in its first line."""
+    """Returns a hash of the tested sources, at the commit that the program names in its first line."""
     with subprocess.Popen([simulator, '--seed', '1'], stdout=subprocess.PIPE, text=True) as process:
         assert process.stdout
         commit = process.stdout.readline().strip().rpartition(' ')[2]
@@ -100,7 +101,7 @@ def run_block(simulator: Path, seeds: range) -> Outcome:
         raise Refusal(f'{name} did not end within {BLOCK_SECONDS_MAX} s') from None
     failed = {int(seed): what for seed, what in re.findall(r'^seed (\d+) failed: (.*)', ran.stdout, re.M)}
     passed = set(seeds) - failed.keys()
-    # Silence is no pass: the campaign's own sum and exit code have to agree.
+    # Missing output is not a pass: the campaign's own count and its exit code must agree.
     if not re.search(f'^{len(passed)} seeds passed', ran.stdout, re.M) or ran.returncode != bool(failed):
         raise Refusal(f'{name} ended with {ran.returncode} and no verdict: {ran.stderr[-500:].strip()}')
     counts = re.findall(r'^ +(\d+)  (.+)', ran.stdout, re.M)

@@ -95,7 +95,7 @@ struct Settings {
     std::uint64_t flaky_members{};   // A minority, whose disks may lose an entry while down.
     Time first_lost_after{};         // The first of these loses its directory; 0: it does not.
     Time spoil_every{};              // An entry of a member that runs.
-    // What a MiB costs, until all is healed; of execution a MiB of weight (core/requests/weight.h).
+    // What a MiB costs, until all is healed; of execution a MiB of weight (core/requests/cost.h).
     Time send_mib{};
     Time write_mib{};
     Time execute_mib{};
@@ -112,7 +112,7 @@ struct Settings {
     std::uint64_t locks{};
     Time crowd_every{};    // Of clients that vanish at once.
     Time squeeze_every{};  // Of what a tenant does under quotas that are tight.
-    Time access_every{};   // Of what a warden and its guests do.
+    Time access_every{};   // Of what AccessWorkload does.
     Time think{};
     Time request_timeout{};
     std::uint64_t session_ttl_ms{};

@@ -64,11 +64,11 @@ TEST(Simulation, PassesTheSeedsThatOnceFailed) {
 }
 
 // Three members without a fault, on slow disks, and bursts of the largest values.
-std::uint64_t leaders_lost_to_bulk(core::Sluice::Limits sluice) {
+std::uint64_t leaders_lost_to_bulk(core::AdmissionQueue::Limits admission) {
     Settings settings{.seed = 1, .members = 3, .alpha = 512, .heartbeat_ms = 100};
     settings.election_timeout_ms = 500;
     settings.tick_ms = 10;
-    settings.core_limits.sluice = sluice;
+    settings.core_limits.admission = admission;
     settings.chaos = 6 * second;
     settings.delay = settings.sync = 500;
     settings.state_commit_every = second;

@@ -5,7 +5,7 @@
 #include <variant>
 #include <vector>
 
-#include "statemachine/locks/sharing.h"
+#include "statemachine/locks/holder_limit.h"
 #include "tests/simulation/failure.h"
 
 namespace gavel::simulation {
@@ -15,9 +15,9 @@ using statemachine::Revision;
 void StateRules::check(const statemachine::Entry& entry, const statemachine::Applied& applied) {
     check_guard(entry, applied);
     room_.check(entry, applied);
-    permits_.check(entry, applied);
+    access_model_.check(entry, applied);
     turns_.check(entry, applied);
-    permits_.forget_ended_waits();
+    access_model_.forget_ended_waits();
     check_schema(entry, applied);
     check_ephemeral(entry, applied);
     check_ending(entry, applied);

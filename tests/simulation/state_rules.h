@@ -4,7 +4,7 @@
 #include <string>
 
 #include "statemachine/machine.h"
-#include "tests/simulation/permits.h"
+#include "tests/simulation/access_model.h"
 #include "tests/simulation/reached.h"
 #include "tests/simulation/room.h"
 #include "tests/simulation/turns.h"
@@ -12,8 +12,8 @@
 namespace gavel::simulation {
 
 // What must hold of each command that is executed: of locks (Turns), quotas (Room), access
-// (Permits), sessions, ephemeral keys and schemas. What it compares with it keeps itself, by what
-// commands ask and events tell, and takes from no index of the state machine's where it can be
+// (AccessModel), sessions, ephemeral keys and schemas. What it compares with it keeps itself, by
+// what commands ask and events tell, and takes from no index of the state machine's where it can be
 // wrong with that.
 class StateRules {
 public:
@@ -22,13 +22,13 @@ public:
         : machine_(machine),
           reached_(reached),
           room_(machine, reached),
-          permits_(machine, reached),
-          turns_(machine, reached, &permits_) {}
+          access_model_(machine, reached),
+          turns_(machine, reached, &access_model_) {}
 
     // The machine has just executed the entry.
     void check(const statemachine::Entry& entry, const statemachine::Applied& applied);
 
-    const Permits& permits() const { return permits_; }
+    const AccessModel& access_model() const { return access_model_; }
     // That session was granted the lock with that token by then, and had it still.
     bool was_held(const std::string& lock, statemachine::Token token,
                   statemachine::SessionId session, statemachine::Revision at) const {
@@ -53,7 +53,7 @@ private:
     const statemachine::Machine& machine_;
     Reached& reached_;
     Room room_;
-    Permits permits_;
+    AccessModel access_model_;
     Turns turns_;
     std::map<std::string, statemachine::Revision> schemas_;     // By prefix, as commands set them.
     std::map<std::string, statemachine::SessionId> ephemeral_;  // Keys, and whose they are.

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 HERE = Path(__file__).resolve().parent
-# Stands in for gavel-sim, whose seeds do not fail. Files beside the record tell it what to do.
+# This replaces gavel-sim, whose seeds do not fail. Files in the test's directory control it.
 SIMULATOR = '''#!/usr/bin/env python3
 import pathlib, sys
 folder = pathlib.Path({folder!r})
@@ -92,7 +92,7 @@ class Prove(unittest.TestCase):
 
         self.assertEqual((self.asked(), self.record()['failed']), (['7 1'], {}))
 
-    def test_takes_silence_for_no_pass(self) -> None:
+    def test_does_not_count_missing_output_as_a_pass(self) -> None:
         (self.folder / 'silent').touch()
 
         self.assertIn('no verdict', self.prove(10).stderr)
@@ -104,7 +104,7 @@ class Prove(unittest.TestCase):
         self.commit('cli/app.cc')
         self.assertEqual((self.prove(10).returncode, self.asked()), (0, []))
 
-        self.commit('core/membership/rise.cc')
+        self.commit('core/membership/format_upgrade.cc')
 
         self.assertEqual((self.prove(10).returncode, self.asked()), (2, []))
         self.assertEqual((self.prove(10, '--anew').returncode, self.asked()), (0, ['1 10']))
@@ -114,7 +114,7 @@ class Prove(unittest.TestCase):
 
         self.assertIn('of no commit', self.prove(10).stderr)
 
-    def test_leaves_a_damaged_record_as_it_is(self) -> None:
+    def test_leaves_a_corrupt_record_unchanged(self) -> None:
         (self.scripts / 'proved.json').write_text('[]')
 
         self.assertIn('no record of seeds', self.prove(10, '--anew').stderr)
@@ -122,7 +122,7 @@ class Prove(unittest.TestCase):
         self.assertEqual(self.record(), [])
 
     def test_understands_the_real_simulator(self) -> None:
-        # This checkout may have changes, so the stand-in still names the commit.
+        # This checkout may have uncommitted changes, so a wrapper still reports the commit.
         self.install(f'#!/bin/sh\n[ "$1" = --seed ] && exec cat "{self.folder}/commit"\n'
                      f'exec "{self.programs}/gavel-sim" "$@"\n')
 

@@ -4,7 +4,7 @@
 #include <iterator>
 #include <variant>
 
-#include "statemachine/locks/sharing.h"
+#include "statemachine/locks/holder_limit.h"
 #include "tests/simulation/failure.h"
 
 namespace gavel::simulation {
@@ -76,12 +76,13 @@ Turns::Asked Turns::asked_by(const Entry& entry, const Outcome& outcome) {
 
 void Turns::lose_the_ended(const Command& command) {
     const bool ends_rights =
-        permits_ != nullptr && (std::holds_alternative<ChangeAccess>(command) ||
-                                std::holds_alternative<NoteTokenUses>(command));
+        access_model_ != nullptr && (std::holds_alternative<ChangeAccess>(command) ||
+                                     std::holds_alternative<NoteTokenUses>(command));
     std::vector<Revision> places;
     for (const auto& [name, lock] : locks_) {
         for (const auto& [place, waiting] : lock.queue) {
-            const bool has_no_right = ends_rights && !permits_->may_wait(name, waiting.session);
+            const bool has_no_right =
+                ends_rights && !access_model_->may_wait(name, waiting.session);
             const auto session = machine_.session(waiting.session);
             if (has_no_right || session == nullptr || session->dismissed != 0)
                 places.push_back(place);

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "statemachine/machine.h"
-#include "tests/simulation/permits.h"
+#include "tests/simulation/access_model.h"
 #include "tests/simulation/reached.h"
 
 namespace gavel::simulation {
@@ -20,9 +20,10 @@ namespace gavel::simulation {
 // next one can have goes to him with the very command that makes it so.
 class Turns {
 public:
-    // All must outlive it. Without permits everybody may wait.
-    Turns(const statemachine::Machine& machine, Reached& reached, const Permits* permits = nullptr)
-        : machine_(machine), reached_(reached), permits_(permits) {}
+    // All must outlive it. Without a model everybody may wait.
+    Turns(const statemachine::Machine& machine, Reached& reached,
+          const AccessModel* access_model = nullptr)
+        : machine_(machine), reached_(reached), access_model_(access_model) {}
 
     // The machine has just executed the entry.
     void check(const statemachine::Entry& entry, const statemachine::Applied& applied);
@@ -95,7 +96,7 @@ private:
 
     const statemachine::Machine& machine_;
     Reached& reached_;
-    const Permits* permits_;
+    const AccessModel* access_model_;
     std::map<std::string, Lock> locks_;
     std::map<statemachine::Revision, std::set<std::string>> waits_;  // By place, the locks.
     std::map<statemachine::SessionId, statemachine::DurationMs> lock_delays_;

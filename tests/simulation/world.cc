@@ -34,8 +34,9 @@ World::World(const Settings& settings, Trace& trace)
       moves_(settings.seed ^ 0x6d6f'7665ULL),
       addresses_(settings.members) {
     for (std::uint16_t id = 1; id <= settings.members; ++id) {
-        members_.push_back(std::make_unique<Member>(
-            surroundings(), MemberId{id}, Settings::incarnation_of(id), whereabouts_of({id})));
+        members_.push_back(std::make_unique<Member>(surroundings(), MemberId{id},
+                                                    Settings::incarnation_of(id),
+                                                    initial_addresses_of({id})));
     }
     for (std::uint64_t i = 1; i <= settings.clients; ++i) {
         clients_.push_back(std::make_unique<Client>(*this, i));
@@ -57,14 +58,14 @@ void World::run() {
     for (auto& client : consul_clients_) client->start();
     for (auto& watcher : watchers_) watcher->attach();
     tenant_.start();
-    warden_.start();
+    access_workload_.start();
     begin_troubles();
     run_until(settings_.chaos);
 
     heal();
     demand_progress();
     demand_agreement();
-    hardship_.run();
+    fault_trials_.run();
     histories_.check(reached_);
     reached_.count("run");
 }
@@ -133,7 +134,7 @@ void World::begin_troubles() {
     every(settings_.hand_over_asked_every, [this] { ask_for_a_hand_over(); });
     every(settings_.spoil_every, [this] { spoil_an_entry(); });
     every(settings_.move_every, [this] { move_some(); });
-    every(settings_.bulk_every, [this] { bulk_.come(); });
+    every(settings_.bulk_every, [this] { bulk_.send_burst(); });
     every(settings_.reconfigure_every, [this] { reconfigure(); });
     every(settings_.crowd_every, [this] {
         crowd_.come(member(prng_.next()));
@@ -384,7 +385,7 @@ void World::admit(MemberId id, std::uint64_t registered, Time after) {
     if (find(id) != nullptr) return;
     members_.push_back(std::make_unique<Member>(
         surroundings(), id, registered != 0 ? registered : Settings::incarnation_of(id.number),
-        whereabouts_of(id)));
+        initial_addresses_of(id)));
     members_.back()->mark(observer_.machine().globals().level);
     if (!healed_ && upgrades_.chance(settings_.old_percent / 2)) {
         members_.back()->install(statemachine::first_level);

@@ -9,12 +9,13 @@
 #include <vector>
 
 #include "base/prng.h"
+#include "tests/simulation/access_workload.h"
 #include "tests/simulation/bulk.h"
 #include "tests/simulation/client.h"
 #include "tests/simulation/consul_client.h"
 #include "tests/simulation/crowd.h"
+#include "tests/simulation/fault_trials.h"
 #include "tests/simulation/handshakes.h"
-#include "tests/simulation/hardship.h"
 #include "tests/simulation/histories.h"
 #include "tests/simulation/member.h"
 #include "tests/simulation/network.h"
@@ -23,7 +24,6 @@
 #include "tests/simulation/schedule.h"
 #include "tests/simulation/settings.h"
 #include "tests/simulation/tenant.h"
-#include "tests/simulation/warden.h"
 #include "tests/simulation/watcher.h"
 
 namespace gavel::simulation {
@@ -54,7 +54,7 @@ public:
     // A client believes from now on that it holds a lock.
     void on_hold(const Client& client, const std::string& lock, const Client::Held& held);
 
-    // For hardship.
+    // For FaultTrials.
     const std::vector<std::unique_ptr<Member>>& members() const { return members_; }
     Member* find(paxos::MemberId id);
     void run_until(Time until);
@@ -83,14 +83,14 @@ private:
     void spoil_an_entry();
     void begin_upgrades();
     void change_a_program();
-    void ask_for_the_rise();
+    void request_finalisation();
     void leap_a_clock();
     void record_an_address();
     void finish_the_upgrade();
     void move_some();
     void move_several();
     Address fresh_address();
-    Whereabouts whereabouts_of(paxos::MemberId id);
+    MemberAddresses initial_addresses_of(paxos::MemberId id);
     void reconfigure();
     void admit(paxos::MemberId id, std::uint64_t registered, Time after);
     void admit_whoever_is_missing();
@@ -113,7 +113,7 @@ private:
     void demand_service(Member& member);
     bool agrees(const Member& member) const;
     bool all_agree() const;
-    bool rise_is_open() const;
+    bool is_finalisation_pending() const;
     bool may_find_out(const Member& removed) const;
     Time patience() const;
 
@@ -132,8 +132,8 @@ private:
     Bulk bulk_{*this};
     Crowd crowd_{*this};
     Tenant tenant_{*this};
-    Warden warden_{*this};
-    Hardship hardship_{*this};
+    AccessWorkload access_workload_{*this};
+    FaultTrials fault_trials_{*this};
     std::map<std::string, statemachine::Token> tokens_;
     std::uint64_t newcomers_ = 0;
     bool healed_ = false;

@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "core/membership/roster.h"
-#include "statemachine/access/book.h"
+#include "statemachine/access/access_state.h"
 #include "tests/simulation/failure.h"
 #include "tests/simulation/world.h"
 
@@ -117,15 +117,15 @@ void World::demand_service(Member& member) {
 bool World::may_find_out(const Member& removed) const {
     if (!removed.is_up()) return true;
     const auto everyone = removed.core().replica().membership().everyone();
-    const Whereabouts& own = removed.whereabouts();
+    const MemberAddresses& own = removed.addresses();
     return std::ranges::any_of(members_, [&](const auto& other) {
-        const Whereabouts& theirs = other->whereabouts();
+        const MemberAddresses& theirs = other->addresses();
         const auto* recorded =
             core::find_removed(observer_.machine().globals(), removed.id().number);
         const bool is_recorded = recorded != nullptr && !own.has_moved() &&
-                                 recorded->peer_address == to_string(own.place());
-        const bool meet = is_recorded || theirs.has_the_place_of_removed(own) ||
-                          own.has_seen_the_place_of(theirs) || own.was_given_the_place_of(theirs);
+                                 recorded->peer_address == to_string(own.listen_address());
+        const bool meet = is_recorded || theirs.knows_address_of_removed(own) ||
+                          own.has_seen_address_of(theirs) || own.was_given_address_of(theirs);
         return meet && is_member(*other) && std::ranges::binary_search(everyone, other->id()) &&
                removed.would_believe(other->id());
     });
@@ -156,7 +156,8 @@ void World::demand_end_of_lock_delays() {
 }
 
 void World::demand_agreement() {
-    const Time of_tokens = settings_.access_every != 0 ? Warden::longest_ttl_ms * millisecond : 0;
+    const Time of_tokens =
+        settings_.access_every != 0 ? AccessWorkload::longest_ttl_ms * millisecond : 0;
     const Time deadline =
         schedule_.now() + patience() + 4 * settings_.session_ttl_ms * millisecond + of_tokens;
     // Sessions that nobody keeps alive lapse, newcomers get their votes, and the last change of
@@ -177,8 +178,8 @@ void World::demand_agreement() {
     };
     const auto settled = [&] {
         return state.sessions().empty() && state.ending_sessions().empty() &&
-               state.globals().epochs.size() == 1 && !waits_for_a_vote() && !rise_is_open() &&
-               !ages_stand_still() && !state.access()->next_expiry;
+               state.globals().epochs.size() == 1 && !waits_for_a_vote() &&
+               !is_finalisation_pending() && !ages_stand_still() && !state.access()->next_expiry;
     };
     while (schedule_.now() < deadline && (!all_agree() || !settled())) {
         run_until(schedule_.now() + 100 * millisecond);
@@ -189,7 +190,7 @@ void World::demand_agreement() {
         throw Failure(is_member(*member) ? "healed, all members agree"
                                          : "healed, a member that was removed ends");
     }
-    expect(!rise_is_open(), "healed, a rise that has begun is done");
+    expect(!is_finalisation_pending(), "healed, a rise that has begun is done");
     expect(!ages_stand_still(), "healed, things age by the leader's clock");
     expect(!waits_for_a_vote(), "healed, a newcomer that is to vote does");
     expect(!state.access()->next_expiry, "healed, tokens expire though nobody writes");

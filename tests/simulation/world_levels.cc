@@ -1,8 +1,9 @@
-// World: members change their programs, the level rises, and clocks go wrong by years.
+// This part of the World upgrades and rolls back members, finalises the upgrade, and sets clocks
+// wrong by years.
 
 #include <algorithm>
 
-#include "core/membership/rise_plan.h"
+#include "core/membership/upgrade_plan.h"
 #include "tests/simulation/world.h"
 
 namespace gavel::simulation {
@@ -17,12 +18,12 @@ void World::begin_upgrades() {
     if (settings_.seed >= Settings::first_of_mixed_levels)
         member(upgrades_.next()).install(first_level);
     every(settings_.change_program_every, [this] { change_a_program(); });
-    every(settings_.upgrade_every, [this] { ask_for_the_rise(); });
+    every(settings_.upgrade_every, [this] { request_finalisation(); });
     every(settings_.leap_every, [this] { leap_a_clock(); });
     every(settings_.move_every, [this] { record_an_address(); });
 }
 
-// Mostly forth. The way back is tried at any time, after the rise too.
+// Most changes are upgrades. A rollback is tried at any time, even after finalisation.
 void World::change_a_program() {
     Member& one = member(upgrades_.next());
     const bool goes_back = one.program() == newest_level;
@@ -33,12 +34,13 @@ void World::change_a_program() {
     schedule_.after(upgrades_.between(1, 300) * millisecond, [this, &one] { restart(one); });
 }
 
-// An operator's look at the members is out of date when the marks are made, so some do not look.
-void World::ask_for_the_rise() {
+// An operator's check of the members is out of date by the time they mark their directories, so
+// some upgrades ignore the check.
+void World::request_finalisation() {
     Member& at = member(upgrades_.next());
     if (!at.is_up() || at.program() < newest_level || at.globals().level == newest_level) return;
     const bool is_clear =
-        core::obstacles_to_rise(at.core().status(), std::chrono::seconds(2)).empty();
+        core::obstacles_to_upgrade(at.core().status(), std::chrono::seconds(2)).empty();
     if (!is_clear && !upgrades_.chance(20)) return;
     reached_.count(is_clear ? "rise asked for" : "rise begun beside an obstacle");
     at.begin_rise();
@@ -48,8 +50,8 @@ void World::ask_for_the_rise() {
     });
 }
 
-// At level 1 a stamp that is believed and ahead ages everything, and nobody can help that. So
-// there a clock leaps ahead only where others outvote it.
+// At level 1, an accepted stamp from the future unavoidably ages everything. So at that level a
+// clock leaps ahead only where other clocks outvote it.
 void World::leap_a_clock() {
     constexpr std::int64_t year_ms = 365LL * 86'400'000;
     Member& one = settings_.one_clock_leaps ? *members_.front() : member(upgrades_.next());
@@ -71,11 +73,11 @@ void World::record_an_address() {
     if (!at.is_up() || at.globals().level == first_level) return;
     reached_.count("address recorded anew");
     propose(at, {.based_on = at.globals().epochs.back().number,
-                 .changes = {statemachine::SetAddress{whose.id().number,
-                                                      to_string(whose.whereabouts().place())}}});
+                 .changes = {statemachine::SetAddress{
+                     whose.id().number, to_string(whose.addresses().listen_address())}}});
 }
 
-// Removed members keep their programs: they have to be told in terms that those know.
+// Removed members keep their old version, so the removal notice must be one that it understands.
 void World::finish_the_upgrade() {
     const bool has_begun = std::ranges::any_of(members_, [](const auto& one) {
         return one->directory().state_marked > first_level ||
@@ -92,7 +94,7 @@ void World::finish_the_upgrade() {
     if (observer_.machine().globals().level == first_level) member(upgrades_.next()).begin_rise();
 }
 
-bool World::rise_is_open() const {
+bool World::is_finalisation_pending() const {
     return std::ranges::any_of(members_, [this](const auto& one) {
         return is_member(*one) && one->directory().marked > observer_.machine().globals().level;
     });

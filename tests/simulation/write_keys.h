@@ -16,17 +16,18 @@ namespace gavel::simulation {
 class WriteKeys {
 public:
     enum class Style : std::uint8_t {
-        plain,      // A unique key for each write, as curl and proxies send.
-        sequenced,  // One client id for all writes and a nonce for each, as a library sends.
-        one_shot    // A new client id for each write, and no known revision, as the CLI.
+        plain,      // Each write has a unique key, as from curl and proxies.
+        sequenced,  // All writes share one client id and each has a nonce, as from a library.
+        one_shot    // Each write has a new client id and no known revision, as from the CLI.
     };
 
     WriteKeys(std::uint64_t client, Style style) : client_(client), style_(style) {}
 
     // `revision` is the highest that the client has received.
     statemachine::IdempotencyKey begin_write(Time now, statemachine::Revision revision);
-    // The open write's key has expired, says a response with that revision. Returns the key to send
-    // the write under, or nothing if the write may have been executed.
+    // Call this when a response with this revision reports that the open write's key has expired.
+    // Returns the key under which to send the write again, or nothing if the write may have been
+    // executed.
     std::optional<statemachine::IdempotencyKey> replace_expired(Time now,
                                                                 statemachine::Revision revision,
                                                                 statemachine::DurationMs retained);
@@ -38,7 +39,7 @@ private:
     Style style_;
     std::uint64_t writes_ = 0;
     std::uint64_t sequence_ = 0;
-    Time first_attempt_ = 0;  // Under the current key.
+    Time first_attempt_ = 0;  // This is when the current key was first sent.
 };
 
 }  // namespace gavel::simulation

@@ -15,15 +15,15 @@ namespace gavel::simulation {
 // Owned by the Observer. Each check throws Failure.
 class WriteLedger {
 public:
-    // Both must outlive the ledger.
+    // Both arguments must outlive the ledger.
     WriteLedger(const statemachine::Machine& machine, Reached& reached)
         : machine_(machine), reached_(reached) {}
 
-    // The machine has just applied the entry.
+    // Call this right after the machine has applied the entry.
     void check(const statemachine::Entry& entry, const statemachine::Applied& applied);
-    // A client has received the write's outcome.
+    // Call this when a client has received the write's outcome.
     void check_acknowledged(const statemachine::IdempotencyKey& key) const;
-    // A client has concluded from the expiry of this key that its write was not executed.
+    // Call this when a client has concluded from the key's expiry that its write was not executed.
     void check_resent(const statemachine::IdempotencyKey& key) const;
 
 private:
@@ -31,7 +31,8 @@ private:
         statemachine::Revision revision{};
         statemachine::FormatLevel level{};
     };
-    // What has reached the state of one client id, from the level of sequenced keys on.
+    // The highest sequence numbers of one client id that have reached the state, counted from the
+    // level that introduced sequenced keys.
     struct Sequences {
         std::uint64_t received{};
         std::uint64_t executed{};
@@ -45,7 +46,7 @@ private:
 
     const statemachine::Machine& machine_;
     Reached& reached_;
-    std::map<std::uint64_t, Execution> executions_;  // By fingerprint.
+    std::map<std::uint64_t, Execution> executions_;  // The map is indexed by fingerprint.
     std::map<std::string, Sequences, std::less<>> clients_;
     statemachine::Revision floor_ = 0;  // Each eviction raises it.
 };

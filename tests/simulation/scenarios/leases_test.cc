@@ -1,8 +1,8 @@
-// Sessions and locks while leadership changes hands in odd ways.
+// These scenarios check sessions and locks during unusual changes of leader.
 
 #include <gtest/gtest.h>
 
-#include "stage.h"
+#include "tests/simulation/scenarios/scripted_cluster.h"
 
 namespace gavel::scenarios {
 namespace {
@@ -18,144 +18,152 @@ using statemachine::SetRole;
 
 constexpr std::int64_t ttl_ms = 1'000;
 
-// 3 led; 1 and 2 learned from it and know no later ballot. 5 leads at a larger one when its disk
-// stalls. The set of 1, 2 and 5 is chosen by the others' votes, and 1 comes to lead it with the
-// vote of 2, while 5 goes on leading: what would depose either waits for that disk.
+// Member 3 was the leader; members 1 and 2 learned from it and know no later ballot. Member 5 leads
+// at a higher ballot when its disk stalls. The other voters choose the set {1, 2, 5}, and member 1
+// becomes its leader with the vote of member 2. Member 5 also remains leader, because the messages
+// that would depose either one wait for its disk.
 class TwoSets : public testing::Test {
 protected:
-    TwoSets() : stage({.voters = {3, 4, 5}, .learners = {1, 2}}) {}
+    TwoSets() : cluster({.voters = {3, 4, 5}, .learners = {1, 2}}) {}
 
-    // 5 knows as much of keep-alives at 1 as its disk lets it learn, and leads still.
+    // Member 5 is still leader, and knows only as much of the keep-alives at member 1 as its frozen
+    // disk let it learn.
     void thaw_the_disk_late() {
-        while (stage.now() - frozen_at < 1'500) stage.run_for(10);
-        ASSERT_TRUE(stage.leads(5));
-        stage.thaw_disk(5);
+        while (cluster.now() - frozen_at < 1'500) cluster.run_for(10);
+        ASSERT_TRUE(cluster.leads(5));
+        cluster.thaw_disk(5);
     }
 
-    void part_with_sessions(const std::vector<std::int64_t>& ttls) {
-        ASSERT_TRUE(stage.elect(3));
-        stage.run_for(100);
-        stage.cut({1, 2}, {3, 4, 5});
-        ASSERT_TRUE(stage.elect(5));
+    void split_with_sessions(const std::vector<std::int64_t>& ttls) {
+        ASSERT_TRUE(cluster.elect(3));
+        cluster.run_for(100);
+        cluster.cut({1, 2}, {3, 4, 5});
+        ASSERT_TRUE(cluster.elect(5));
         for (const auto ttl : ttls) {
             const auto opened =
-                stage.outcome<SessionOpened>(5, OpenSession{.name = "client", .ttl = ttl});
+                cluster.outcome<SessionOpened>(5, OpenSession{.name = "client", .ttl = ttl});
             ASSERT_TRUE(opened);
             sessions.push_back(opened->session);
         }
 
-        stage.freeze_disk(5);
-        frozen_at = stage.now();
-        stage.begin(5, ChangeMembers{stage.core(5).machine().globals().epochs.back().number,
-                                     {SetRole{1, statemachine::Role::voter},
-                                      SetRole{2, statemachine::Role::voter}, RemoveMember{3},
-                                      RemoveMember{4}}});
-        stage.join({5}, {2});
-        ASSERT_TRUE(stage.run_until([&] { return stage.applied(2) == stage.applied(5); }, 300));
-        stage.stop(3);
-        stage.stop(4);
-        stage.tell_progress(2, 1);
-        ASSERT_TRUE(stage.run_until([&] { return stage.applied(1) == stage.applied(2); }, 600));
-        ASSERT_TRUE(stage.elect(1));
-        ASSERT_TRUE(stage.leads(5)) << "there are two leaders";
+        cluster.freeze_disk(5);
+        frozen_at = cluster.now();
+        cluster.begin(5, ChangeMembers{cluster.core(5).machine().globals().epochs.back().number,
+                                       {SetRole{1, statemachine::Role::voter},
+                                        SetRole{2, statemachine::Role::voter}, RemoveMember{3},
+                                        RemoveMember{4}}});
+        cluster.join({5}, {2});
+        ASSERT_TRUE(
+            cluster.run_until([&] { return cluster.applied(2) == cluster.applied(5); }, 300));
+        cluster.stop(3);
+        cluster.stop(4);
+        cluster.report_progress(2, 1);
+        ASSERT_TRUE(
+            cluster.run_until([&] { return cluster.applied(1) == cluster.applied(2); }, 600));
+        ASSERT_TRUE(cluster.elect(1));
+        ASSERT_TRUE(cluster.leads(5)) << "there are two leaders";
     }
 
-    Stage stage;
+    ScriptedCluster cluster;
     std::vector<SessionId> sessions;
     paxos::Tick frozen_at{};
 };
 
-// Protects against expiries that rest on another leader's start: the client would go on working
-// beside the next holder of its lock.
+// An expiry must not rely on another leader's LeaderStart. Otherwise the client would keep working
+// at the same time as the next holder of its lock.
 TEST_F(TwoSets, ASessionLivesAsLongAsItsLastConfirmedKeepAliveSaid) {
-    part_with_sessions({1'700});  // Of which 5 knows no keep-alive.
+    split_with_sessions({1'700});  // Member 5 sees no keep-alive of this session.
     const SessionId holder = sessions.at(0);
     std::optional<std::uint64_t> left;
     paxos::Tick kept_at{};
-    while (stage.now() - frozen_at < 1'400) {
-        kept_at = stage.now();
-        left = stage.keep_alive(1, holder);
+    while (cluster.now() - frozen_at < 1'400) {
+        kept_at = cluster.now();
+        left = cluster.keep_alive(1, holder);
         ASSERT_TRUE(left);
-        stage.run_for(50);
+        cluster.run_for(50);
     }
     thaw_the_disk_late();
 
-    while (stage.now() - kept_at < *left) {
-        ASSERT_NE(stage.core(5).machine().session(holder), nullptr)
-            << "lapsed " << stage.now() - kept_at << " ms after the keep-alive";
-        stage.run_for(10);
+    while (cluster.now() - kept_at < *left) {
+        ASSERT_NE(cluster.core(5).machine().session(holder), nullptr)
+            << "lapsed " << cluster.now() - kept_at << " ms after the keep-alive";
+        cluster.run_for(10);
     }
 }
 
-// Protects against a leader that waits for expiries which had no effect: no more would follow.
-TEST_F(TwoSets, SessionsThatNobodyKeepsAliveLapse) {
-    part_with_sessions({1'000, 1'200});
+// A leader must not keep waiting for expiries that had no effect, or it would propose no more.
+TEST_F(TwoSets, SessionsWithoutKeepAlivesExpire) {
+    split_with_sessions({1'000, 1'200});
     thaw_the_disk_late();
-    EXPECT_TRUE(stage.run_until([&] { return stage.core(5).machine().sessions().empty(); }, 2'000));
+    EXPECT_TRUE(
+        cluster.run_until([&] { return cluster.core(5).machine().sessions().empty(); }, 2'000));
 }
 
-// A command reached 2 only; 2 stood and nobody heard more of it than its ballot. 3 leads when what
-// 2 had accepted comes to light: the start of a leader that never led.
-TEST(Leases, GoOnBehindTheStartOfALeaderThatNeverLed) {
-    Stage stage({.voters = {1, 2, 3, 4, 5}});
-    ASSERT_TRUE(stage.elect(1));
-    stage.lose([](Id from, Id to, const auto& message) {
+// A command reaches only member 2. Member 2 then wins an election, but the others see only its
+// ballot. Member 3 is the leader when it discovers what member 2 had accepted: the LeaderStart of a
+// leader that never served.
+TEST(Leases, WorkAfterTheStartOfALeaderThatNeverServed) {
+    ScriptedCluster cluster({.voters = {1, 2, 3, 4, 5}});
+    ASSERT_TRUE(cluster.elect(1));
+    cluster.lose([](Id from, Id to, const auto& message) {
         return from == 1 && to != 2 && as<paxos::Accept>(message) != nullptr;
     });
-    stage.begin(1, put("x"));
-    stage.cut({1}, {2, 3, 4, 5});
-    stage.lose([](Id from, Id, const auto& message) {
+    cluster.begin(1, put("x"));
+    cluster.cut({1}, {2, 3, 4, 5});
+    cluster.lose([](Id from, Id, const auto& message) {
         return from == 2 && as<paxos::Accept>(message) != nullptr;
     });
-    stage.stand(2);
-    ASSERT_EQ(stage.core(2).replica().role(), paxos::Role::leader);
+    cluster.start_election(2);
+    ASSERT_EQ(cluster.core(2).replica().role(), paxos::Role::leader);
 
-    stage.cut({2}, {4, 5});
-    stage.delay(2, 3, 300);
-    ASSERT_TRUE(stage.elect(3));
-    const auto own_start = stage.core(3).machine().globals().leader_start;
-    const auto latest = [&] { return stage.core(3).machine().globals().leader_start; };
-    ASSERT_TRUE(stage.run_until([&] { return latest() != own_start; }, 500))
+    cluster.cut({2}, {4, 5});
+    cluster.delay(2, 3, 300);
+    ASSERT_TRUE(cluster.elect(3));
+    const auto own_start = cluster.core(3).machine().globals().leader_start;
+    const auto latest = [&] { return cluster.core(3).machine().globals().leader_start; };
+    ASSERT_TRUE(cluster.run_until([&] { return latest() != own_start; }, 500))
         << "the start of 2 is executed behind that of 3";
-    EXPECT_TRUE(stage.run_until([&] { return latest() == own_start + 2 && stage.leads(3); }, 100))
+    EXPECT_TRUE(
+        cluster.run_until([&] { return latest() == own_start + 2 && cluster.leads(3); }, 100))
         << "3 starts anew";
     const auto opened =
-        stage.outcome<SessionOpened>(3, OpenSession{.name = "short", .ttl = ttl_ms});
+        cluster.outcome<SessionOpened>(3, OpenSession{.name = "short", .ttl = ttl_ms});
     ASSERT_TRUE(opened);
-    EXPECT_TRUE(stage.keep_alive(3, opened->session));
-    EXPECT_TRUE(stage.run_until(
-        [&] { return stage.core(3).machine().session(opened->session) == nullptr; }, 2 * ttl_ms));
+    EXPECT_TRUE(cluster.keep_alive(3, opened->session));
+    EXPECT_TRUE(cluster.run_until(
+        [&] { return cluster.core(3).machine().session(opened->session) == nullptr; }, 2 * ttl_ms));
 }
 
-// One command grants a lock to so many at once, and leaves the others to the next. Protects against
-// the next that waits for a lock-delay which an operator has ended.
+// One command grants a lock to a limited number of waiters and leaves the rest to the next command.
+// That command must not wait for a lock-delay that an operator has ended.
 TEST(Leases, ALockDelayThatAnOperatorEndedIsOverForAllWhoWait) {
-    Stage stage({.voters = {1}, .limits = {.grants_per_command = 1}});
-    ASSERT_TRUE(stage.elect(1));
+    ScriptedCluster cluster({.voters = {1}, .limits = {.grants_per_command = 1}});
+    ASSERT_TRUE(cluster.elect(1));
     const auto open = [&](std::int64_t ttl, std::int64_t delay) {
-        const auto opened = stage.outcome<SessionOpened>(
+        const auto opened = cluster.outcome<SessionOpened>(
             1, OpenSession{.name = "client", .ttl = ttl, .lock_delay = delay});
         return opened ? opened->session : 0;
     };
-    const SessionId lapses = open(300, 60'000);
+    const SessionId expiring = open(300, 60'000);
     const SessionId second = open(60'000, 0);
     const SessionId third = open(60'000, 0);
-    stage.begin(1, AcquireLock{.name = "lock", .session = lapses});
+    cluster.begin(1, AcquireLock{.name = "lock", .session = expiring});
     for (const SessionId waits : {second, third}) {
-        stage.begin(1, AcquireLock{.name = "lock",
-                                   .session = waits,
-                                   .wait = 30'000,
-                                   .mode = statemachine::LockMode::shared});
+        cluster.begin(1, AcquireLock{.name = "lock",
+                                     .session = waits,
+                                     .wait = 30'000,
+                                     .mode = statemachine::LockMode::shared});
     }
-    stage.run_for(1'000);
+    cluster.run_for(1'000);
     const auto holds = [&](SessionId id) {
-        return stage.core(1).machine().holder("lock", id) != nullptr;
+        return cluster.core(1).machine().holder("lock", id) != nullptr;
     };
-    ASSERT_FALSE(holds(lapses) || holds(second)) << "under delay";
+    ASSERT_FALSE(holds(expiring) || holds(second)) << "under delay";
 
-    stage.begin(1, ReleaseLock{.name = "lock", .force = true, .reason = "test", .author = "test"});
-    ASSERT_TRUE(stage.run_until([&] { return holds(second); }, 100));
-    EXPECT_TRUE(stage.run_until([&] { return holds(third); }, 100));
+    cluster.begin(1,
+                  ReleaseLock{.name = "lock", .force = true, .reason = "test", .author = "test"});
+    ASSERT_TRUE(cluster.run_until([&] { return holds(second); }, 100));
+    EXPECT_TRUE(cluster.run_until([&] { return holds(third); }, 100));
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-#include "tests/simulation/permits.h"
+#include "tests/simulation/access_model.h"
 
 #include <algorithm>
 #include <iterator>
@@ -14,7 +14,7 @@ namespace {
 
 constexpr Verbs every_verb = 0xff;
 
-std::vector<std::string> locks_asked_by(const Command& command) {
+std::vector<std::string> requested_locks(const Command& command) {
     if (const auto* one = std::get_if<AcquireLock>(&command)) return {one->name};
     std::vector<std::string> names;
     if (const auto* several = std::get_if<AcquireLocks>(&command)) {
@@ -23,14 +23,14 @@ std::vector<std::string> locks_asked_by(const Command& command) {
     return names;
 }
 
-SessionId session_that_asks(const Command& command) {
+SessionId requesting_session(const Command& command) {
     if (const auto* one = std::get_if<AcquireLock>(&command)) return one->session;
     const auto* several = std::get_if<AcquireLocks>(&command);
     return several != nullptr ? several->session : 0;
 }
 
-// Of an acquire, the one that it made.
-SessionId session_told_by(const Outcome& outcome) {
+// For an acquire, this returns the session that the command created.
+SessionId created_session(const Outcome& outcome) {
     if (const auto* opened = std::get_if<SessionOpened>(&outcome)) return opened->session;
     if (const auto* granted = std::get_if<LockGranted>(&outcome)) return granted->session;
     const auto* queued = std::get_if<LockQueued>(&outcome);
@@ -39,9 +39,9 @@ SessionId session_told_by(const Outcome& outcome) {
 
 }  // namespace
 
-// ---- Who somebody is ----------------------------------------------------------------------------
+// ---- Identities ---------------------------------------------------------------------------------
 
-bool Permits::Actor::may(Realm realm, Verbs any, std::string_view name, bool is_prefix) const {
+bool AccessModel::Actor::may(Realm realm, Verbs any, std::string_view name, bool is_prefix) const {
     return is_operator || std::ranges::any_of(rules, [&](const Rule& rule) {
                if (rule.realm != realm || (rule.verbs & any) == 0) return false;
                const bool is_folder = rule.name.empty() || rule.name.back() == '/';
@@ -49,14 +49,14 @@ bool Permits::Actor::may(Realm realm, Verbs any, std::string_view name, bool is_
            });
 }
 
-bool Permits::Actor::may_have_sessions() const {
+bool AccessModel::Actor::may_have_sessions() const {
     return is_operator || std::ranges::any_of(rules, [](const Rule& rule) {
                return (rule.realm == Realm::locks && (rule.verbs & verb::acquire) != 0) ||
                       (rule.realm == Realm::config && (rule.verbs & verb::write) != 0);
            });
 }
 
-std::optional<Permits::Actor> Permits::Books::actor(const std::string& identity) const {
+std::optional<AccessModel::Actor> AccessModel::Tables::actor(const std::string& identity) const {
     if (identity == "socket") return Actor{.who = {identity, 0}, .is_operator = true};
     const auto found = identities.find(identity);
     if (found == identities.end()) return std::nullopt;
@@ -69,7 +69,7 @@ std::optional<Permits::Actor> Permits::Books::actor(const std::string& identity)
     return actor;
 }
 
-std::optional<Permits::Actor> Permits::Books::actor(const Caller& caller) const {
+std::optional<AccessModel::Actor> AccessModel::Tables::actor(const Caller& caller) const {
     if (identities.empty()) return Actor{.who = {"anonymous", 0}, .is_operator = true};
     if (caller.by == Caller::By::nothing) return actor("anonymous");
     if (caller.by == Caller::By::socket) return actor("socket");
@@ -87,18 +87,18 @@ std::optional<Permits::Actor> Permits::Books::actor(const Caller& caller) const 
     return actor("anonymous");
 }
 
-const Permits::Books& Permits::books_at(Revision at) const {
-    return std::prev(books_.upper_bound(at))->second;
+const AccessModel::Tables& AccessModel::tables_at(Revision at) const {
+    return std::prev(tables_.upper_bound(at))->second;
 }
 
-std::optional<Permits::Somebody> Permits::owner_of(SessionId session) const {
+std::optional<AccessModel::Principal> AccessModel::owner_of(SessionId session) const {
     return present_.contains(session) ? std::optional(owners_.at(session)) : std::nullopt;
 }
 
-// ---- What a command takes -----------------------------------------------------------------------
+// ---- The permissions that a command needs -------------------------------------------------------
 
-struct Permits::Asking {
-    const Permits& permits;
+struct AccessModel::Authoriser {
+    const AccessModel& access_model;
     const Caller& caller;
     const Actor& actor;
 
@@ -114,23 +114,23 @@ struct Permits::Asking {
         return actor.may(Realm::config, one, prefix, true);
     }
     bool guards(const std::optional<Guard>& guard) const { return !guard || sees(guard->lock); }
-    bool owns(SessionId session) const { return permits.owner_of(session) == actor.who; }
+    bool owns(SessionId session) const { return access_model.owner_of(session) == actor.who; }
     bool uses(SessionId session) const {
-        const auto owner = permits.owner_of(session);
+        const auto owner = access_model.owner_of(session);
         return !owner || owner->first == "anonymous" || owns(session);
     }
     bool could_get_all_of(SessionId session) const {
-        return std::ranges::all_of(permits.waits_,
+        return std::ranges::all_of(access_model.waits_,
                                    [&](const auto& wait) {
                                        return wait.first.second != session ||
                                               acquires(wait.first.first);
                                    }) &&
-               std::ranges::all_of(permits.held_,
+               std::ranges::all_of(access_model.held_,
                                    [&](const auto& held) {
                                        return held.first.second != session ||
                                               acquires(held.first.first);
                                    }) &&
-               std::ranges::all_of(permits.ephemeral_, [&](const auto& key) {
+               std::ranges::all_of(access_model.ephemeral_, [&](const auto& key) {
                    return key.second != session || writes(key.first);
                });
     }
@@ -165,7 +165,7 @@ struct Permits::Asking {
             return actor.may(Realm::config, one, back.target, back.is_prefix);
         };
         return may(verb::read) && may(verb::write) && guards(back.guard) &&
-               (back.to >= permits.history_floor_ || may(verb::history));
+               (back.to >= access_model.history_floor_ || may(verb::history));
     }
     bool operator()(const SetQuota& one) const { return all_of(verb::quota, one.prefix); }
     bool operator()(const SetSchema& one) const { return all_of(verb::schema, one.prefix); }
@@ -178,24 +178,24 @@ struct Permits::Asking {
     template <OneOf<AcquireLock, AcquireLocks> Acquire>
     bool operator()(const Acquire& command) const {
         return uses(command.session) &&
-               std::ranges::all_of(locks_asked_by(command),
+               std::ranges::all_of(requested_locks(command),
                                    [this](const auto& lock) { return acquires(lock); });
     }
     bool operator()(const ReleaseLock& release) const {
         if (release.force) return actor.may(Realm::locks, verb::break_lock, release.name);
         SessionId whose = release.session.value_or(0);
-        for (const auto& [hold, token] : permits.held_) {
+        for (const auto& [hold, token] : access_model.held_) {
             const bool is_meant = hold.first == release.name && token == release.token;
             if (!release.session && whose == 0 && is_meant) whose = hold.second;
         }
-        const bool has_it = permits.held_.contains({release.name, whose}) ||
-                            permits.waits_.contains({release.name, whose});
+        const bool has_it = access_model.held_.contains({release.name, whose}) ||
+                            access_model.waits_.contains({release.name, whose});
         return (owns(whose) && has_it) || (acquires(release.name) && uses(whose));
     }
 
     bool operator()(const ChangeMembers& command) const {
         if (!actor.who.first.empty()) return actor.may(Realm::members, verb::write, "");
-        const Proof& invitation = permits.books().tokens.at(caller.token);
+        const TokenRecord& invitation = access_model.tables().tokens.at(caller.token);
         const auto* add = std::get_if<AddMember>(&command.changes.at(0));
         return command.changes.size() == 1 && add != nullptr && add->incarnation != 0 &&
                add->name == invitation.made.invites &&
@@ -223,41 +223,41 @@ struct Permits::Asking {
     }
 };
 
-bool Permits::is_allowed(const Entry& entry) const {
-    if (books().identities.empty()) {
+bool AccessModel::is_allowed(const Entry& entry) const {
+    if (tables().identities.empty()) {
         const auto* change = std::get_if<ChangeAccess>(&entry.command);
         return change == nullptr || !std::holds_alternative<EnableAccess>(change->change) ||
                entry.caller.by == Caller::By::socket;
     }
     const bool is_promotion =
         entry.request.member == 0 && std::holds_alternative<ChangeMembers>(entry.command);
-    const auto actor = books().actor(entry.caller);
+    const auto actor = tables().actor(entry.caller);
     return is_promotion ||
-           (actor && std::visit(Asking{*this, entry.caller, *actor}, entry.command));
+           (actor && std::visit(Authoriser{*this, entry.caller, *actor}, entry.command));
 }
 
-bool Permits::may_wait(const std::string& lock, SessionId session) const {
+bool AccessModel::may_wait(const std::string& lock, SessionId session) const {
     const Wait& wait = waits_.at({lock, session});
-    const auto actor = books().actor(wait.caller);
+    const auto actor = tables().actor(wait.caller);
     return actor && (actor->who == wait.who || wait.who.first == "anonymous") &&
            actor->may(Realm::locks, verb::acquire, lock);
 }
 
-bool Permits::may_read(const Caller& caller, const std::string& key, Revision at) const {
-    const auto actor = books_at(at).actor(caller);
+bool AccessModel::may_read(const Caller& caller, const std::string& key, Revision at) const {
+    const auto actor = tables_at(at).actor(caller);
     return actor && actor->may(Realm::config, verb::read, key);
 }
 
-bool Permits::may_keep_alive(const Caller& caller, SessionId session, Revision at) const {
-    const auto actor = books_at(at).actor(caller);
-    const Somebody& owner = owners_.at(session);
+bool AccessModel::may_keep_alive(const Caller& caller, SessionId session, Revision at) const {
+    const auto actor = tables_at(at).actor(caller);
+    const Principal& owner = owners_.at(session);
     return actor &&
            (actor->who == owner || (owner.first == "anonymous" && actor->may_have_sessions()));
 }
 
-// ---- The books ----------------------------------------------------------------------------------
+// ---- Updating the model -------------------------------------------------------------------------
 
-void Permits::check(const Entry& entry, const Applied& applied) {
+void AccessModel::check(const Entry& entry, const Applied& applied) {
     const bool is_denied = std::holds_alternative<Denied>(applied.outcome);
     const bool is_new =
         !applied.repeated && !std::holds_alternative<RequestTooOld>(applied.outcome);
@@ -265,90 +265,91 @@ void Permits::check(const Entry& entry, const Applied& applied) {
         expect(is_denied != is_allowed(entry), "a command is denied if forbidden, and only then");
         expect(!is_denied || applied.events.empty(), "what is denied changes nothing");
         if (is_denied) reached_.count("command denied");
-        if (!is_denied) note_what_is_owned(entry, applied.outcome);
+        if (!is_denied) record_ownership(entry, applied.outcome);
         const auto* change = std::get_if<ChangeAccess>(&entry.command);
         if (change != nullptr && std::holds_alternative<AccessChanged>(applied.outcome)) {
-            note(*change);
+            record_change(*change);
             check_sessions_ended(*change);
         }
         const bool ages = std::holds_alternative<NoteTokenUses>(entry.command);
-        if (ages && std::holds_alternative<Done>(applied.outcome)) note_the_time();
-        if (std::holds_alternative<MembersChanged>(applied.outcome)) note_members();
+        if (ages && std::holds_alternative<Done>(applied.outcome)) expire_tokens();
+        if (std::holds_alternative<MembersChanged>(applied.outcome)) drop_used_invitations();
     }
-    // A command that a member has sent twice is no new request of its client.
+    // A command that a member has sent twice is not a retry by its client.
     const auto& [member, boot, number] = entry.request;
-    const bool is_sent_anew =
+    const bool is_new_request =
         entry.idempotency && (member == 0 || requests_.emplace(member, boot, number).second);
-    if (applied.repeated && is_sent_anew) note_repeat(entry, applied.outcome);
+    if (applied.repeated && is_new_request) record_retry(entry, applied.outcome);
     follow_keys(applied);
     follow_locks(applied);
     history_floor_ = machine_.globals().history_floor;
-    // Sessions are many, and only identities need them.
-    if (books().identities.empty()) return;
+    // Copying the sessions is expensive, and they are needed only while access control is enabled.
+    if (tables().identities.empty()) return;
     present_.clear();
     for (const auto& session : machine_.sessions()) present_[session.first] = true;
     for (const auto& session : machine_.ending_sessions()) present_[session.first] = false;
 }
 
-void Permits::note(const ChangeAccess& command) {
+void AccessModel::record_change(const ChangeAccess& command) {
     const Revision now = machine_.applied();
-    const bool is_on = !books().identities.empty();
-    Books& books = amend();
+    const bool is_on = !tables().identities.empty();
+    Tables& tables = amend();
     const auto add = [&](const AddToken& token) {
         const TimeMs ends_at = token.ttl == 0 ? 0 : machine_.globals().elapsed + token.ttl;
-        books.tokens[token.id] = {token, ends_at};
+        tables.tokens[token.id] = {token, ends_at};
     };
     if (const auto* enable = std::get_if<EnableAccess>(&command.change)) {
         if (is_on) return;
         reached_.count("access control switched on");
-        books.policies["operators"].is_operator = true;
+        tables.policies["operators"].is_operator = true;
         for (const Realm realm : {Realm::config, Realm::locks, Realm::members}) {
-            books.policies["everything"].rules.push_back({realm, "", every_verb});
+            tables.policies["everything"].rules.push_back({realm, "", every_verb});
         }
-        books.identities["anonymous"].policies.resize(enable->is_closed ? 0 : 1, "everything");
+        tables.identities["anonymous"].policies.resize(enable->is_closed ? 0 : 1, "everything");
         if (!enable->first_operator) return;
-        books.identities[enable->first_operator->identity] = {.policies = {"operators"}, .id = now};
+        tables.identities[enable->first_operator->identity] = {.policies = {"operators"},
+                                                               .id = now};
         add(*enable->first_operator);
     } else if (const auto* policy = std::get_if<SetPolicy>(&command.change)) {
-        books.policies[policy->policy.name] = policy->policy;
+        tables.policies[policy->policy.name] = policy->policy;
     } else if (const auto* unused = std::get_if<RemovePolicy>(&command.change)) {
-        books.policies.erase(unused->name);
+        tables.policies.erase(unused->name);
     } else if (const auto* set = std::get_if<SetIdentity>(&command.change)) {
-        const auto [at, is_made] = books.identities.try_emplace(set->identity.name);
+        const auto [at, is_made] = tables.identities.try_emplace(set->identity.name);
         const Revision born = is_made ? now : at->second.id;
         (at->second = set->identity).id = born;
     } else if (const auto* gone = std::get_if<RemoveIdentity>(&command.change)) {
-        books.identities.erase(gone->name);
-        std::erase_if(books.tokens,
+        tables.identities.erase(gone->name);
+        std::erase_if(tables.tokens,
                       [&](const auto& token) { return token.second.made.identity == gone->name; });
     } else if (const auto* token = std::get_if<AddToken>(&command.change)) {
         add(*token);
     } else {
-        books.tokens.erase(std::get<RemoveToken>(command.change).id);
+        tables.tokens.erase(std::get<RemoveToken>(command.change).id);
     }
 }
 
-void Permits::note_repeat(const Entry& entry, const Outcome& outcome) {
+void AccessModel::record_retry(const Entry& entry, const Outcome& outcome) {
     const auto* queued = std::get_if<LockQueued>(&outcome);
-    if (queued == nullptr || books().identities.empty()) return;
+    if (queued == nullptr || tables().identities.empty()) return;
     for (auto& [where, wait] : waits_) {
-        const bool is_asked = std::ranges::count(locks_asked_by(entry.command), where.first) > 0;
-        const SessionId asking = session_that_asks(entry.command);
+        const bool is_asked = std::ranges::count(requested_locks(entry.command), where.first) > 0;
+        const SessionId asking = requesting_session(entry.command);
         const bool is_its = where.second == (asking != 0 ? asking : queued->session);
         if (is_asked && is_its && wait.attempt == queued->attempt) wait.caller = entry.caller;
     }
 }
 
-void Permits::note_members() {
+void AccessModel::drop_used_invitations() {
     const auto is_spent = [this](const auto& token) {
         const auto& members = machine_.globals().epochs.back().members;
         return token.second.used_by != 0 && std::ranges::count(members, token.second.made.invites,
                                                                &statemachine::Member::name) == 0;
     };
-    if (std::ranges::any_of(books().tokens, is_spent)) std::erase_if(amend().tokens, is_spent);
+    if (std::ranges::any_of(tables().tokens, is_spent)) std::erase_if(amend().tokens, is_spent);
 }
 
-void Permits::follow_keys(const Applied& applied) {
+void AccessModel::follow_keys(const Applied& applied) {
     for (const auto& event : applied.events) {
         if (const auto* gone = std::get_if<KeyDeletedEvent>(&event.body))
             ephemeral_.erase(gone->key);
@@ -359,23 +360,23 @@ void Permits::follow_keys(const Applied& applied) {
     }
 }
 
-void Permits::note_the_time() {
+void AccessModel::expire_tokens() {
     const auto is_over = [this](const auto& token) {
         return token.second.ends_at != 0 && token.second.ends_at <= machine_.globals().elapsed;
     };
-    if (std::ranges::none_of(books().tokens, is_over)) return;
+    if (std::ranges::none_of(tables().tokens, is_over)) return;
     reached_.count("token expired", std::erase_if(amend().tokens, is_over));
 }
 
-void Permits::note_what_is_owned(const Entry& entry, const Outcome& outcome) {
-    const auto actor = books().actor(entry.caller);
+void AccessModel::record_ownership(const Entry& entry, const Outcome& outcome) {
+    const auto actor = tables().actor(entry.caller);
     if (!actor) return;
-    const SessionId asking = session_that_asks(entry.command);
-    const SessionId session = asking != 0 ? asking : session_told_by(outcome);
+    const SessionId asking = requesting_session(entry.command);
+    const SessionId session = asking != 0 ? asking : created_session(outcome);
     if (session == machine_.applied()) owners_.emplace(session, actor->who);
     if (std::holds_alternative<LockQueued>(outcome)) {
-        const Caller caller = books().identities.empty() ? Caller{} : entry.caller;
-        for (const auto& lock : locks_asked_by(entry.command)) {
+        const Caller caller = tables().identities.empty() ? Caller{} : entry.caller;
+        for (const auto& lock : requested_locks(entry.command)) {
             waits_[{lock, session}] = {caller, actor->who, machine_.applied()};
         }
     }
@@ -387,18 +388,18 @@ void Permits::note_what_is_owned(const Entry& entry, const Outcome& outcome) {
     reached_.count("newcomer admitted by an invitation");
 }
 
-// A change of access ends no session unless it is told to, and then none of an identity that it
-// is not about.
-void Permits::check_sessions_ended(const ChangeAccess& command) {
-    const Books& before = books_at(machine_.applied() - 1);
+// A change of access revokes sessions only if it asks for that, and only those of the identities
+// that it affects.
+void AccessModel::check_sessions_ended(const ChangeAccess& command) {
+    const Tables& before = tables_at(machine_.applied() - 1);
     const auto* removed = std::get_if<RemoveToken>(&command.change);
     const auto* set = std::get_if<SetIdentity>(&command.change);
     const auto* policy = std::get_if<SetPolicy>(&command.change);
     for (const auto& [id, lived] : present_) {
-        const Somebody& owner = owners_.at(id);
+        const Principal& owner = owners_.at(id);
         const auto was = before.actor(owner.first);
         if (!lived || !was || was->who != owner) continue;
-        const auto is = books().actor(owner.first);
+        const auto is = tables().actor(owner.first);
         const bool loses_token =
             removed != nullptr && before.tokens.at(removed->id).made.identity == owner.first;
         if (machine_.session(id) != nullptr) {
@@ -412,13 +413,13 @@ void Permits::check_sessions_ended(const ChangeAccess& command) {
                                 (policy != nullptr && owner.first != "socket" &&
                                  std::ranges::count(before.identities.at(owner.first).policies,
                                                     policy->policy.name) > 0);
-        // One that an acquire made goes with its wait.
+        // A session that an acquire created ends with its wait.
         expect(has_waited || (command.now && is_touched), "a change of access spares the others");
         if (!has_waited) reached_.count("session ended with its rights");
     }
 }
 
-void Permits::follow_locks(const Applied& applied) {
+void AccessModel::follow_locks(const Applied& applied) {
     for (const auto& event : applied.events) {
         const auto* lock = std::get_if<LockEvent>(&event.body);
         if (lock == nullptr) continue;
@@ -429,13 +430,13 @@ void Permits::follow_locks(const Applied& applied) {
         expect(!waits_.contains(hold) || may_wait(lock->lock, lock->session),
                "nobody is granted a lock without the right");
     }
-    if (!books_.contains(machine_.applied())) return;
+    if (!tables_.contains(machine_.applied())) return;
     for (const auto& waiter : machine_.waiters()) {
         expect(may_wait(waiter->lock, waiter->session), "nobody waits without the right");
     }
 }
 
-void Permits::forget_ended_waits() {
+void AccessModel::forget_ended_waits() {
     std::erase_if(waits_, [this](const auto& wait) {
         const auto& [lock, session] = wait.first;
         if (machine_.position(lock, session) != 0) return false;

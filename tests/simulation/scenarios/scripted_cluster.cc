@@ -1,4 +1,4 @@
-#include "stage.h"
+#include "tests/simulation/scenarios/scripted_cluster.h"
 
 #include <gtest/gtest.h>
 
@@ -8,37 +8,37 @@ namespace gavel::scenarios {
 namespace {
 
 constexpr std::uint64_t step_ms = 10;
-// More turns than that without time passing: members talk without end.
+// More rounds than this without time passing mean that the members exchange messages endlessly.
 constexpr int rounds_max = 1'000;
 
 }  // namespace
 
-Stage::Stage(const Cast& cast) {
+ScriptedCluster::ScriptedCluster(const Options& options) {
     std::vector<statemachine::Member> members;
     const auto add = [&](Id id, statemachine::Role role) {
         members.push_back({.id = id, .name = "n" + std::to_string(id), .role = role});
     };
-    for (const Id id : cast.voters) add(id, statemachine::Role::voter);
-    for (const Id id : cast.learners) add(id, statemachine::Role::learner);
+    for (const Id id : options.voters) add(id, statemachine::Role::voter);
+    for (const Id id : options.learners) add(id, statemachine::Role::learner);
     std::ranges::sort(members, {}, &statemachine::Member::id);
     for (const auto& member : members) {
         const core::Core::Config config{
-            .self = {member.id}, .boot = 1, .seed = member.id, .elections = cast.elections};
+            .self = {member.id}, .boot = 1, .seed = member.id, .elections = options.elections};
         members_[member.id].core = std::make_unique<core::Core>(
-            config, statemachine::Machine(cast.limits, cast.alpha, members), paxos::Durable{}, now_,
-            wall_);
+            config, statemachine::Machine(options.limits, options.alpha, members), paxos::Durable{},
+            now_, wall_);
     }
 }
 
-void Stage::run_for(std::uint64_t duration_ms) {
+void ScriptedCluster::run_for(std::uint64_t duration_ms) {
     for (std::uint64_t passed = 0; passed < duration_ms; passed += step_ms) {
         now_ = now_ + step_ms;
         wall_ += step_ms;
         for (auto& [id, member] : members_) {
             if (member.stopped) continue;
-            auto& untold = member.disk.untold;
-            while (!member.frozen && !untold.empty() && untold.begin()->first <= now_)
-                member.core->on_log_commit(untold.extract(untold.begin()).mapped());
+            auto& unreported = member.disk.unreported;
+            while (!member.frozen && !unreported.empty() && unreported.begin()->first <= now_)
+                member.core->on_log_commit(unreported.extract(unreported.begin()).mapped());
             member.core->tick(now_, wall_);
             if (!member.has_unsynced) {
                 member.core->on_state_durable(member.core->machine().applied());
@@ -48,32 +48,32 @@ void Stage::run_for(std::uint64_t duration_ms) {
     }
 }
 
-bool Stage::run_until(const std::function<bool()>& done, std::uint64_t patience_ms) {
-    for (std::uint64_t passed = 0; !done() && passed < patience_ms; passed += step_ms) {
+bool ScriptedCluster::run_until(const std::function<bool()>& done, std::uint64_t time_limit_ms) {
+    for (std::uint64_t passed = 0; !done() && passed < time_limit_ms; passed += step_ms) {
         run_for(step_ms);
     }
     return done();
 }
 
-void Stage::stand(Id id) {
-    // A hand-over from whomever it believes in.
+void ScriptedCluster::start_election(Id id) {
+    // This fakes a leadership transfer from the member that it considers the leader.
     const auto& replica = core(id).replica();
     core(id).receive(replica.leader(), paxos::Message(paxos::HandOver{replica.ballot()}));
     settle();
 }
 
-bool Stage::elect(Id id) {
-    stand(id);
+bool ScriptedCluster::elect(Id id) {
+    start_election(id);
     return run_until([&] { return leads(id); }, 200);
 }
 
-void Stage::cut(const std::vector<Id>& some, const std::vector<Id>& from_others) {
+void ScriptedCluster::cut(const std::vector<Id>& some, const std::vector<Id>& from_others) {
     for (const Id one : some) {
         for (const Id other : from_others) cuts_.insert({{one, other}, {other, one}});
     }
 }
 
-void Stage::join(const std::vector<Id>& some, const std::vector<Id>& to_others) {
+void ScriptedCluster::join(const std::vector<Id>& some, const std::vector<Id>& to_others) {
     for (const Id one : some) {
         for (const Id other : to_others) {
             cuts_.erase({one, other});
@@ -82,7 +82,7 @@ void Stage::join(const std::vector<Id>& some, const std::vector<Id>& to_others) 
     }
 }
 
-void Stage::thaw_disk(Id id) {
+void ScriptedCluster::thaw_disk(Id id) {
     Member& member = members_.at(id);
     member.frozen = false;
     member.has_unsynced = false;
@@ -90,13 +90,13 @@ void Stage::thaw_disk(Id id) {
     settle();
 }
 
-void Stage::tell_progress(Id from, Id to) {
+void ScriptedCluster::report_progress(Id from, Id to) {
     const paxos::Canvass canvass{0, core(from).replica().chosen_prefix()};
     core(to).receive({from}, paxos::Message(canvass));
     settle();
 }
 
-void Stage::settle() {
+void ScriptedCluster::settle() {
     int rounds = 0;
     while (take_turns() || deliver()) {
         if (++rounds == rounds_max) {
@@ -106,9 +106,9 @@ void Stage::settle() {
     }
 }
 
-// False: nobody said anything.
-bool Stage::take_turns() {
-    const std::size_t before = letters_.size();
+// Returns whether any member sent a message.
+bool ScriptedCluster::take_turns() {
+    const std::size_t before = in_flight_.size();
     for (auto& [id, member] : members_) {
         if (member.stopped) continue;
         core::Turn turn = member.core->end_turn();
@@ -124,50 +124,50 @@ bool Stage::take_turns() {
                 post(id, std::move(outgoing), std::max(now_, member.disk.next_ends));
             }
         }
-        for (const auto& answer : turn.answers) take(answer);
+        for (const auto& answer : turn.answers) record_response(answer);
     }
-    return letters_.size() != before;
+    return in_flight_.size() != before;
 }
 
-void Stage::Disk::write(paxos::Tick now) {
+void ScriptedCluster::Disk::write(paxos::Tick now) {
     if (now >= commit_ends) commit_ends = next_ends;
     next_ends = std::max(now, commit_ends) + commit_ms;
     if (now >= commit_ends) commit_ends = next_ends;
-    untold[next_ends] = commit_ms;
+    unreported[next_ends] = commit_ms;
 }
 
-void Stage::post(Id from, core::Outgoing outgoing, paxos::Tick at) {
+void ScriptedCluster::post(Id from, core::Outgoing outgoing, paxos::Tick at) {
     const auto delay = delays_.find({from, outgoing.to.number});
-    letters_.push_back(
+    in_flight_.push_back(
         {from, std::move(outgoing), at + (delay == delays_.end() ? 0 : delay->second)});
 }
 
-// False: nothing was due.
-bool Stage::deliver() {
+// Returns whether any message was due.
+bool ScriptedCluster::deliver() {
     bool any = false;
-    for (Letter& letter : std::exchange(letters_, {})) {
-        const Id to = letter.outgoing.to.number;
-        if (letter.at > now_) {
-            letters_.push_back(std::move(letter));
+    for (InFlight& in_flight : std::exchange(in_flight_, {})) {
+        const Id to = in_flight.outgoing.to.number;
+        if (in_flight.at > now_) {
+            in_flight_.push_back(std::move(in_flight));
             continue;
         }
         any = true;
         const auto receiver = members_.find(to);
-        if (receiver == members_.end() || receiver->second.stopped || is_lost(letter)) continue;
-        receiver->second.core->receive({letter.from}, std::move(letter.outgoing.message));
+        if (receiver == members_.end() || receiver->second.stopped || is_lost(in_flight)) continue;
+        receiver->second.core->receive({in_flight.from}, std::move(in_flight.outgoing.message));
     }
     return any;
 }
 
-bool Stage::is_lost(const Letter& letter) const {
-    const Id to = letter.outgoing.to.number;
-    if (letter.from == to) return false;
-    if (cuts_.contains({letter.from, to})) return true;
-    const auto* message = std::get_if<paxos::Message>(&letter.outgoing.message);
-    return message != nullptr && loses_ && loses_(letter.from, to, *message);
+bool ScriptedCluster::is_lost(const InFlight& in_flight) const {
+    const Id to = in_flight.outgoing.to.number;
+    if (in_flight.from == to) return false;
+    if (cuts_.contains({in_flight.from, to})) return true;
+    const auto* message = std::get_if<paxos::Message>(&in_flight.outgoing.message);
+    return message != nullptr && loses_ && loses_(in_flight.from, to, *message);
 }
 
-void Stage::take(const core::Turn::Answer& answer) {
+void ScriptedCluster::record_response(const core::Turn::Answer& answer) {
     if (const auto* done = std::get_if<core::Turn::Submitted>(&answer)) {
         submitted_.emplace(done->ticket, done->result);
     } else if (const auto* alive = std::get_if<core::Turn::KeptAlive>(&answer)) {
@@ -175,14 +175,14 @@ void Stage::take(const core::Turn::Answer& answer) {
     }
 }
 
-void Stage::begin(Id id, statemachine::Command command, std::uint64_t timeout_ms) {
+void ScriptedCluster::begin(Id id, statemachine::Command command, std::uint64_t timeout_ms) {
     core(id).submit(++ticket_, {.command = std::move(command),
                                 .timeout = std::chrono::milliseconds(timeout_ms)});
     settle();
 }
 
-std::optional<core::SubmitResult> Stage::submit(Id id, statemachine::Command command,
-                                                std::uint64_t timeout_ms) {
+std::optional<core::SubmitResult> ScriptedCluster::submit(Id id, statemachine::Command command,
+                                                          std::uint64_t timeout_ms) {
     begin(id, std::move(command), timeout_ms);
     const std::uint64_t ticket = ticket_;
     run_until([&] { return submitted_.contains(ticket); }, timeout_ms + 100);
@@ -191,12 +191,12 @@ std::optional<core::SubmitResult> Stage::submit(Id id, statemachine::Command com
     return found->second;
 }
 
-bool Stage::write(Id id, std::uint64_t timeout_ms) {
+bool ScriptedCluster::write(Id id, std::uint64_t timeout_ms) {
     const auto result = submit(id, put("k"), timeout_ms);
     return result && std::holds_alternative<core::Executed>(*result);
 }
 
-std::optional<std::uint64_t> Stage::keep_alive(Id id, statemachine::SessionId session) {
+std::optional<std::uint64_t> ScriptedCluster::keep_alive(Id id, statemachine::SessionId session) {
     constexpr std::uint64_t timeout_ms = 300;
     const std::uint64_t ticket = ++ticket_;
     core(id).keep_alive(ticket, session, timeout_ms);

@@ -13,15 +13,15 @@ namespace gavel::simulation {
 class Member;
 class World;
 
-// Switches access control on, and keeps changing the policies, identities and tokens of a corner
-// of its own. Its guests work there meanwhile, through any member. Permits judges what they had
-// executed; their reads and keep-alives are judged here. Anonymous keeps everything, for all other
-// clients are anonymous.
-class Warden {
+// Enables access control, and keeps changing the policies, identities and tokens for a prefix of
+// its own. Meanwhile its callers work under that prefix, through any member. AccessModel checks
+// their commands, and this class checks their reads and keep-alives. The anonymous identity keeps
+// all permissions, because all other clients are anonymous. Owned by the World.
+class AccessWorkload {
 public:
-    static constexpr std::uint64_t longest_ttl_ms = 8'000;  // Of a token.
+    static constexpr std::uint64_t longest_ttl_ms = 8'000;  // This limits the TTL of access tokens.
 
-    explicit Warden(World& world);
+    explicit AccessWorkload(World& world);
 
     void start();
 
@@ -29,7 +29,7 @@ private:
     void act(Member& member);
     statemachine::ChangeAccess change();
     statemachine::Command work(statemachine::SessionId session);
-    statemachine::Caller guest();
+    statemachine::Caller random_caller();
     std::string name(const char* prefix, std::uint64_t count);
     void submit(Member& member, statemachine::Command command, const statemachine::Caller& caller);
     void read(Member& member, const statemachine::Caller& caller);
@@ -38,7 +38,8 @@ private:
 
     World& world_;
     Prng prng_;
-    std::deque<std::pair<statemachine::SessionId, statemachine::Caller>> sessions_;  // The latest.
+    // This holds the most recent sessions.
+    std::deque<std::pair<statemachine::SessionId, statemachine::Caller>> sessions_;
 };
 
 }  // namespace gavel::simulation

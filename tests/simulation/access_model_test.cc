@@ -1,4 +1,4 @@
-#include "tests/simulation/permits.h"
+#include "tests/simulation/access_model.h"
 
 #include <gmock/gmock.h>
 
@@ -11,18 +11,18 @@ namespace {
 
 using namespace statemachine;  // NOLINT(google-build-using-namespace)
 
-TEST(Permits, AgreeWithTheStateMachineOnRandomCommands) {
+TEST(AccessModel, AgreesWithTheStateMachineOnRandomCommands) {
     Reached reached;
     for (std::uint64_t seed = 1; seed <= 150; ++seed) {
         Chance chance(seed, access_level);
         Driver driver(tight);
-        Permits permits(driver.machine(), reached);
+        AccessModel access_model(driver.machine(), reached);
         for (int i = 0; i < 1'000; ++i) {
             const Entry entry = chance.entry(driver.machine());
             const Applied applied = driver.run(entry);
             try {
-                permits.check(entry, applied);
-                permits.forget_ended_waits();
+                access_model.check(entry, applied);
+                access_model.forget_ended_waits();
             } catch (const Failure& failure) {
                 FAIL() << failure.what() << ": seed " << seed << ", command " << i << " of kind "
                        << entry.command.index() << ", outcome " << applied.outcome.index();
@@ -37,21 +37,21 @@ TEST(Permits, AgreeWithTheStateMachineOnRandomCommands) {
     }
 }
 
-TEST(Permits, NoticeAWriteThatShouldHaveBeenDeniedAndADenialWithoutACause) {
+TEST(AccessModel, DetectsAMissingDenialAndAnUnjustifiedOne) {
     Reached reached;
     Driver driver;
-    Permits permits(driver.machine(), reached);
+    AccessModel access_model(driver.machine(), reached);
     const Caller at_socket{.by = Caller::By::socket};
     for (const Entry& entry :
          {Entry{.command = RaiseLevel{access_level, 1}},
           Entry{.command = ChangeAccess{EnableAccess{.is_closed = true}}, .caller = at_socket}}) {
-        permits.check(entry, driver.run(entry));
+        access_model.check(entry, driver.run(entry));
     }
     const Entry of_anonymous{.command = PutKey{.key = "k"}};
     const Entry of_operator{.command = PutKey{.key = "k"}, .caller = at_socket};
 
-    EXPECT_THROW(permits.check(of_anonymous, driver.run(of_operator)), Failure);
-    EXPECT_THROW(permits.check(of_operator, driver.run(of_anonymous)), Failure);
+    EXPECT_THROW(access_model.check(of_anonymous, driver.run(of_operator)), Failure);
+    EXPECT_THROW(access_model.check(of_operator, driver.run(of_anonymous)), Failure);
 }
 
 }  // namespace

@@ -1,9 +1,9 @@
-#include "tests/simulation/warden.h"
+#include "tests/simulation/access_workload.h"
 
 #include <array>
 #include <chrono>
 
-#include "statemachine/access/book.h"
+#include "statemachine/access/access_state.h"
 #include "tests/simulation/failure.h"
 #include "tests/simulation/world.h"
 
@@ -11,9 +11,10 @@ namespace gavel::simulation {
 
 using namespace statemachine;  // NOLINT(google-build-using-namespace)
 
-Warden::Warden(World& world) : world_(world), prng_(world.settings().seed ^ 0x7761'7264'656eULL) {}
+AccessWorkload::AccessWorkload(World& world)
+    : world_(world), prng_(world.settings().seed ^ 0x7761'7264'656eULL) {}
 
-void Warden::start() {
+void AccessWorkload::start() {
     const Time every = world_.settings().access_every;
     if (every == 0) return;
     world_.schedule().after(prng_.below(2 * every) + 1, [this] {
@@ -24,26 +25,26 @@ void Warden::start() {
     });
 }
 
-void Warden::act(Member& member) {
+void AccessWorkload::act(Member& member) {
     const Caller at_socket{.by = Caller::By::socket};
-    const auto& book = *member.core().machine().access();
-    if (!book.is_on()) return submit(member, ChangeAccess{EnableAccess{}}, at_socket);
-    if (prng_.chance(book.tokens.size() < 3 ? 70 : 15)) {
-        return submit(member, change(), prng_.chance(90) ? at_socket : guest());
+    const auto& tables = *member.core().machine().access();
+    if (!tables.is_on()) return submit(member, ChangeAccess{EnableAccess{}}, at_socket);
+    if (prng_.chance(tables.tokens.size() < 3 ? 70 : 15)) {
+        return submit(member, change(), prng_.chance(90) ? at_socket : random_caller());
     }
-    if (prng_.chance(15)) return read(member, guest());
-    if (sessions_.empty() || prng_.chance(25)) return submit(member, work(0), guest());
+    if (prng_.chance(15)) return read(member, random_caller());
+    if (sessions_.empty() || prng_.chance(25)) return submit(member, work(0), random_caller());
     auto [session, caller] = sessions_[prng_.below(sessions_.size())];
-    if (prng_.chance(20)) caller = guest();
+    if (prng_.chance(20)) caller = random_caller();
     if (prng_.chance(25)) return keep_alive(member, caller, session);
     submit(member, work(session), caller);
 }
 
-std::string Warden::name(const char* prefix, std::uint64_t count) {
+std::string AccessWorkload::name(const char* prefix, std::uint64_t count) {
     return prefix + std::to_string(prng_.below(count));
 }
 
-Caller Warden::guest() {
+Caller AccessWorkload::random_caller() {
     if (prng_.chance(25)) {
         Caller caller{.by = Caller::By::certificate, .names = {name("cn:g", 3)}};
         if (prng_.chance(50)) caller.names.push_back(name("cn:g", 3));
@@ -52,7 +53,7 @@ Caller Warden::guest() {
     return prng_.chance(10) ? Caller{} : Caller{.by = Caller::By::token, .token = prng_.below(5)};
 }
 
-ChangeAccess Warden::change() {
+ChangeAccess AccessWorkload::change() {
     const bool now = prng_.chance(30);
     const std::uint64_t dice = prng_.below(100);
     if (dice < 25) {
@@ -79,7 +80,7 @@ ChangeAccess Warden::change() {
                                .ttl = ttl}};
 }
 
-Command Warden::work(SessionId session) {
+Command AccessWorkload::work(SessionId session) {
     const std::string thing = name("w/", 2);
     const std::uint64_t dice = prng_.below(100);
     if (session == 0 && dice < 60) return OpenSession{.name = "guest", .ttl = 4'000};
@@ -98,7 +99,7 @@ Command Warden::work(SessionId session) {
                     .otherwise = {PutOperation{.key = name("w/", 2)}}};
 }
 
-void Warden::submit(Member& member, Command command, const Caller& caller) {
+void AccessWorkload::submit(Member& member, Command command, const Caller& caller) {
     const core::Submission submission{
         .command = std::move(command), .timeout = std::chrono::seconds(1), .caller = caller};
     member.call(
@@ -117,9 +118,9 @@ void Warden::submit(Member& member, Command command, const Caller& caller) {
         });
 }
 
-// The API judges a read by the book of the state that it reads. That book may have been made from a
-// snapshot, or from a disk.
-void Warden::read(Member& member, const Caller& caller) {
+// The API authorises a read with the access tables of the state that it reads. Those tables may
+// have been loaded from a snapshot or from disk.
+void AccessWorkload::read(Member& member, const Caller& caller) {
     member.call(
         [](core::Core& core, std::uint64_t ticket) {
             core.read(ticket, {.timeout = std::chrono::seconds(1)});
@@ -129,14 +130,14 @@ void Warden::read(Member& member, const Caller& caller) {
             if (answer == nullptr || std::get<core::Turn::ReadReady>(*answer).failure) return;
             const auto rights = core->machine().access()->rights_of(caller);
             const bool may = rights != nullptr && rights->allows(Realm::config, verb::read, key);
-            expect(
-                may == world_.observer().permits().may_read(caller, key, core->machine().applied()),
-                "a read is judged by the policies of its revision");
+            expect(may == world_.observer().access_model().may_read(caller, key,
+                                                                    core->machine().applied()),
+                   "a read is judged by the policies of its revision");
             world_.counters().count(may ? "read allowed" : "read denied");
         });
 }
 
-void Warden::keep_alive(Member& member, const Caller& caller, SessionId session) {
+void AccessWorkload::keep_alive(Member& member, const Caller& caller, SessionId session) {
     member.call(
         [caller, session](core::Core& core, std::uint64_t ticket) {
             core.keep_alive(ticket, session, 1'000, caller);
@@ -152,7 +153,7 @@ void Warden::keep_alive(Member& member, const Caller& caller, SessionId session)
             const Observer& observer = world_.observer();
             bool may = false;
             for (Revision at = since; at <= observer.machine().applied(); ++at) {
-                may = may || observer.permits().may_keep_alive(caller, session, at);
+                may = may || observer.access_model().may_keep_alive(caller, session, at);
             }
             expect(may, "no keep-alive counts that began after its right had ended anywhere");
         });
