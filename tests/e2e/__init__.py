@@ -1,1 +1,1 @@
-"""End-to-end tests: real members on loopback, without privileges."""
+"""These end-to-end tests run real members on loopback, without privileges."""

@@ -1,1 +1,1 @@
-"""Fixtures that any test may use."""
+"""This package holds the fixtures that any test may use."""

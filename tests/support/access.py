@@ -1,4 +1,4 @@
-"""A cluster with access control, and callers that show a token."""
+"""Provides a cluster with access control, and callers that present an access token."""
 import http.client
 import json
 import os
@@ -69,7 +69,7 @@ class Caller:
 
 
 def next_event(stream: http.client.HTTPResponse) -> Any:
-    """None: the stream has ended."""
+    """Returns the next event that is not a bookmark, or None when the stream has closed."""
     kind = ''
     while line := stream.readline().decode():
         if line.startswith('event:'):
@@ -128,7 +128,7 @@ class AccessCluster(Cluster):
         return Caller(self.members[0], made['token'])
 
     def enrol(self, name: str, *rules: object, is_operator: bool = False, **limits: int) -> Caller:
-        """With a policy of its name."""
+        """Creates an identity and a policy with this name, and returns a caller with its token."""
         self.allow(name, *rules, is_operator=is_operator)
         self.root.call('PUT', f'access/identities/{name}', {'policies': [name], 'limits': limits})
         return self.token_for(name)
@@ -142,7 +142,8 @@ class AccessCluster(Cluster):
                 'XDG_CONFIG_HOME': str(self.folder / 'config')}
 
     def gavel(self, line: str, code: int = 0, typed: str = '', **variables: str) -> str:
-        """All that it prints. A line that begins with sudo goes to the first member's socket."""
+        """Runs gavel and returns its output. A line that begins with `sudo` uses the first member's socket.
+        """
         line = line.replace('sudo ', f'--endpoint unix:{socket_of(self.members[0])} ')
         ran = subprocess.run([self.run.programs / 'gavel', *line.split()], text=True, input=typed,
                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, cwd=self.folder,

@@ -1,4 +1,4 @@
-"""One request to a member, and waiting for a condition."""
+"""Sends one HTTP request to a member, or waits for a condition."""
 import http.client
 import json
 import time
@@ -9,7 +9,7 @@ from typing import Any
 
 @dataclass
 class Answer:
-    status: int = 0  # 0: none came.
+    status: int = 0  # The status is 0 if no response arrived.
     body: bytes = b''
     etag: str = ''
     headers: dict[str, str] = field(default_factory=dict, compare=False, repr=False)

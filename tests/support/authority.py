@@ -1,4 +1,4 @@
-"""Somebody else's CA, run with openssl(1), which also signs what `gavel cert` would not."""
+"""Runs an external CA with openssl(1). It also signs certificates that `gavel cert` would reject."""
 import subprocess
 import time
 from pathlib import Path
@@ -28,7 +28,7 @@ def date_in(seconds: int) -> str:
 
 
 def replace(file: Path, *sources: Path) -> None:
-    """In one step, as a renewal should."""
+    """Replaces the file atomically with the concatenated sources, as a renewal should."""
     partial = file.with_suffix('.partial')
     partial.write_bytes(b''.join(source.read_bytes() for source in sources))
     partial.rename(file)
@@ -57,7 +57,7 @@ class Authority:
 
     def sign(self, name: str, names: str = '', begins: int = -DAY, ends: int = 365 * DAY,
              extension: str = '', new_key: str = NEW_KEY) -> Path:
-        """One file with the chain and the key. FILE.crt and FILE.key stand beside it."""
+        """Returns one file with the chain and the key. FILE.crt and FILE.key are written next to it."""
         self.signed += 1
         stem = f'signed-{self.signed}'
         extensions = names and f'subjectAltName={names}', extension
@@ -70,7 +70,7 @@ class Authority:
         return both
 
     def certify(self, below: 'Authority', begins: int, ends: int, extension: str = '') -> Path:
-        """One more certificate for that CA's name and key."""
+        """Issues another certificate for the name and key of that CA."""
         self.signed += 1
         (self.folder / 'extensions').write_text(f'basicConstraints=critical,CA:TRUE\n{extension}\n')
         self.openssl(f'x509 -x509toreq -in {below.file} -signkey {below.folder}/ca.key -out request')
@@ -79,7 +79,7 @@ class Authority:
         return self.folder / f'signed-{self.signed}.crt'
 
     def redated(self, begins: int, ends: int) -> Path:
-        """A root's own certificate with other dates."""
+        """Reissues the self-signed certificate of a root CA with other dates."""
         self.signed += 1
         self.openssl('x509 -x509toreq -in ca.crt -signkey ca.key -copy_extensions copy -out request')
         self.openssl(f'ca -config ca.cnf -batch -notext -selfsign -in request -out signed-{self.signed}.crt '
@@ -87,7 +87,7 @@ class Authority:
         return self.folder / f'signed-{self.signed}.crt'
 
     def revoke(self, *files: Path, due: int = 30 * DAY) -> Path:
-        """The list of all that were revoked so far."""
+        """Revokes the certificates, and returns the revocation list of all that were revoked so far."""
         for file in files:
             self.openssl(f'ca -config ca.cnf -revoke {file}')
         self.openssl(f'ca -config ca.cnf -gencrl -out list.crl -crl_lastupdate {date_in(-2 * DAY)} '

@@ -1,4 +1,4 @@
-"""The files of a checkout, found without git: an unpacked archive has none."""
+"""Finds the files of a checkout without git, because an unpacked archive has no repository."""
 
 import os
 from pathlib import Path
@@ -10,7 +10,7 @@ NOT_OURS = {'.git', '.cache', '.mypy_cache', '__pycache__', 'node_modules', 'bui
 
 
 def read_texts(root: Path = ROOT) -> dict[str, str]:
-    """Every text file by its path from the root."""
+    """Returns the content of every text file, keyed by its path from the root."""
     texts = {}
     for at, folders, names in os.walk(root):
         folders[:] = [name for name in folders
@@ -18,6 +18,7 @@ def read_texts(root: Path = ROOT) -> dict[str, str]:
         for path in (Path(at, name) for name in names if name not in NOT_OURS):
             try:
                 texts[str(path.relative_to(root))] = path.read_text(encoding='utf-8')
-            except (UnicodeDecodeError, FileNotFoundError):  # A picture, or an editor's dangling link.
+            # The file is a picture, or a dangling link of an editor.
+            except (UnicodeDecodeError, FileNotFoundError):
                 continue
     return dict(sorted(texts.items()))

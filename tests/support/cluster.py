@@ -1,4 +1,4 @@
-"""A cluster of real members, and the record of the writes that they acknowledged."""
+"""Runs a cluster of real members, and records the writes that they acknowledged."""
 import json
 import os
 import shutil
@@ -17,11 +17,11 @@ from support.run import Run
 
 
 class Cluster:
-    """The cluster fixture of all Python tests. Its processes, mounts and files are removed on exit.
+    """This is the cluster fixture of all Python tests. Its processes, mounts and files are removed on exit.
 
-    seam         The test can make each member's disk fail, stall or lose power (seam.py).
-    volume_mib   Each member gets a file system of this size. The test needs a mount namespace.
-    level        The members run the program of this earlier format level.
+    With `seam`, the test can make each member's disk fail, stall or lose power (seam.py).
+    With `volume_mib`, each member gets a file system of this size. The test needs a mount namespace.
+    With `level`, the members run the binary of this earlier format level.
 
     Subclasses add TLS (tls.py), access control (access.py) and a host for each member (hosts.py).
     """
@@ -34,7 +34,7 @@ class Cluster:
         self.made: list[Member] = []
         self.members = [self.make_member() for _ in range(size)]
         self.set_initial_cluster({})
-        # By key, the value that was acknowledged last and those whose outcome is not known.
+        # For each key, these hold the last acknowledged value and the values whose outcome is unknown.
         self.written: dict[str, bytes] = {}
         self.revisions: dict[bytes, int] = {}
         self.unsure: dict[str, set[bytes]] = {}
@@ -82,14 +82,14 @@ class Cluster:
         return member
 
     def add(self, role: str = 'voter') -> Member:
-        """A member that joins when it is started."""
+        """Creates a member that joins the cluster when it is started."""
         member = self.make_member()
         member.options += [f'--join=http://127.0.0.1:{self.members[0].port}', f'--join-as={role}']
         self.members.append(member)
         return member
 
     def start(self) -> None:
-        """Starts those that do not run, and waits until all serve."""
+        """Starts the members that are not running, and waits until all of them serve."""
         is_new = not any(member.process for member in self.made)
         for member in self.members:
             if not member.runs():
@@ -101,7 +101,7 @@ class Cluster:
                 await_that('it has settled on its volume', member.has_settled)
 
     def start_in_tables(self) -> None:
-        """An older program founds the cluster, so this one keeps the state in LMDB until a rise."""
+        """Bootstraps with an older binary, so that this build keeps the state in LMDB until an upgrade."""
         for member in self.members:
             member.gaveld = gaveld_of(LAST_LEVEL_IN_TABLES)
         self.start()
@@ -133,7 +133,7 @@ class Cluster:
             member.seam.lose_power(self.run.chance)
 
     def put(self, key: str, size: int = 16, through: Member | None = None) -> Answer:
-        """One thread at a time for each key."""
+        """Writes a random value and records the outcome. Only one thread at a time may write a key."""
         value = os.urandom(8).hex().encode().ljust(size, b'.')
         answer = (through or self.members[0]).ask('PUT', f'/v1/config/{key}', value)
         if answer.ok:
@@ -147,14 +147,17 @@ class Cluster:
         await_that(f'{key} is written', lambda: self.put(key, size, through).ok)
 
     def await_log_of(self, member: Member) -> None:
-        """Until a start would execute all that it has executed. The others' disks may be ahead of its own."""
-        self.write('logged', through=member)  # Its record brings along how far everything is chosen.
+        """Waits until the member's log has all that it has executed, so that a restart would replay it.
+
+        The disks of the other members may be ahead of its own.
+        """
+        self.write('logged', through=member)  # The record of this write also stores the highest chosen slot.
         enough = member.metric('gavel_commits_total') + 2  # One batch is synced while the next collects.
         await_that('its log has it', lambda: self.put('logged', through=member).ok
                    and member.metric('gavel_commits_total') >= enough)
 
     def expect_whole(self) -> None:
-        """Every member runs, has every acknowledged write, and takes another one."""
+        """Asserts that every member is running, has every acknowledged write, and accepts another one."""
         for member in self.members:
             assert member.serves(), f'{member.name} ended with {member.wait()}'
             for key, value in self.written.items():
@@ -167,7 +170,7 @@ class Cluster:
             self.write('whole', through=member)
 
     def replace(self, member: Member) -> None:
-        """What the pages advise for a member whose directory is refused."""
+        """Removes the member and adds a new one, as the manual advises for a rejected data directory."""
         member.kill()
         self.members.remove(member)
         gavel = [str(self.run.programs / 'gavel'), f'--endpoint=http://127.0.0.1:{self.members[0].port}']
@@ -178,7 +181,9 @@ class Cluster:
         await_that('the newcomer votes', lambda: newcomer.status()['role'] != 'learner')
 
     def recover(self, directories: Sequence[Path], into: Member | None = None) -> tuple[int, Any]:
-        """Exit code and report of `gaveld recover`. With `into` it makes that member's directory."""
+        """Returns the exit code and report of `gaveld recover`. With `into`, it creates that member's
+        directory.
+        """
         command = [str(self.run.programs / 'gaveld'), 'recover', '-o', 'json']
         command += [f'--data-dir={each}' for each in directories]
         if into:

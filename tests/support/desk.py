@@ -1,4 +1,4 @@
-"""A member, and a user's folder and terminal beside it."""
+"""Provides one member, and the home folder and terminal of a user who runs `gavel` against it."""
 import os
 import select
 import signal
@@ -52,7 +52,9 @@ class Desk(ExitStack):
         return process.returncode, said
 
     def pid_in(self, name: str) -> int:
-        """Waits until a command has written it to that file. The process ends with the desk."""
+        """Waits until a command has written a PID to this file, and returns it. The process is killed on
+        exit.
+        """
         file = self.folder / name
         await_that(f'{name} is written', lambda: file.exists() and file.read_text().endswith('\n'))
         pid = int(file.read_text())
@@ -68,7 +70,7 @@ def end_process(descriptor: int) -> None:
 
 
 class Terminal:
-    """A program that leads a session on a pseudo-terminal."""
+    """Runs a program as the session leader of a pseudo-terminal."""
 
     def __init__(self, desk: Desk, *words: str) -> None:
         self.master, slave = os.openpty()

@@ -1,5 +1,7 @@
-"""Whether the reads and writes of one key are linearizable. Every value is written once, and revisions
-name the order, so a history of hours needs no search."""
+"""Checks whether the reads and writes of one key are linearizable.
+
+Every value is written once, and revisions give the order, so even a history of hours needs no search.
+"""
 import math
 import time
 from typing import NamedTuple
@@ -9,14 +11,14 @@ from support.asking import Answer
 
 class Operation(NamedTuple):
     is_write: bool
-    value: bytes  # Empty: a read found no key.
-    revision: int  # 0: no key, or a write whose outcome is not known.
+    value: bytes  # The value is empty if a read found no key.
+    revision: int  # The revision is 0 for a missing key, or for a write whose outcome is unknown.
     asked: float
     answered: float = math.inf
 
 
 def operations_of(value: bytes, answer: Answer, asked: float) -> list[Operation]:
-    """What an answer that has just come adds to the history. Without a value it was a read."""
+    """Returns what a response that has just arrived adds to the history. An empty value means a read."""
     times = asked, time.monotonic()
     if value and answer.ok:
         return [Operation(True, value, answer.json()['revision'], *times)]
@@ -28,7 +30,7 @@ def operations_of(value: bytes, answer: Answer, asked: float) -> list[Operation]
 
 
 def flaw_in(history: list[Operation]) -> str:
-    """Empty if there is none. Writes that were refused are no part of a history."""
+    """Describes a violation of linearizability, or returns ''. A history must omit rejected writes."""
     writes = {each.value: each for each in history if each.is_write}
     reads = [each for each in history if not each.is_write]
     for read in reads:

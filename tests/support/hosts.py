@@ -1,4 +1,4 @@
-"""A cluster whose members each have a host of their own, and the operator's commands for it."""
+"""Provides a cluster in which each member has its own host, and the operator's commands for it."""
 import itertools
 import os
 import shutil
@@ -42,7 +42,7 @@ class HostMember(Member):
         return [*self.host.enter, *super().command(), '--insecure-listen']
 
     def listed(self, field: str) -> dict[str, Any]:
-        """That field of each member, by name, as this one knows it."""
+        """Returns this field of each member in this member's list, keyed by name."""
         answer = self.ask('GET', '/v1/members')
         return {each['name']: each[field] for each in answer.json()['members']} if answer.ok else {}
 
@@ -85,7 +85,7 @@ class NetworkCluster(Cluster):
         return member
 
     def discard(self, member: HostMember) -> None:
-        """Switches its machine off for good."""
+        """Shuts the member's host down permanently, and deletes its data."""
         self.members = [each for each in self.members if each != member]
         member.host.close()
         member.kill()
@@ -96,7 +96,7 @@ class NetworkCluster(Cluster):
             member.set_option(option, ','.join(f'{each.name}={each.peer_address}' for each in self.members))
 
     def add(self, role: str = 'voter') -> HostMember:
-        """A member that joins when it is started."""
+        """Creates a member that joins the cluster when it is started."""
         member = self.make_member()
         member.set_option('join', ','.join(each.url for each in self.members))
         member.set_option('join-as', role)
@@ -104,7 +104,7 @@ class NetworkCluster(Cluster):
         return member
 
     def move(self, members: Sequence[HostMember], addresses: Sequence[str] = ()) -> None:
-        """To fresh addresses, unless some are given."""
+        """Moves the members to the given addresses, or else to unused ones."""
         for member in members:
             member.host.drop_address()
         for member, address in itertools.zip_longest(members, addresses):
@@ -112,7 +112,7 @@ class NetworkCluster(Cluster):
             self.name_server.names[f'{member.name}.test'] = [member.host.address]
 
     def start(self) -> None:
-        """Starts those that do not run, and waits until all are whole."""
+        """Starts the members that are not running, and waits until all of them are healthy."""
         for member in self.members:
             if not member.runs():
                 member.start()
@@ -123,7 +123,8 @@ class NetworkCluster(Cluster):
             assert member.stop() == 0
 
     def expect_whole(self) -> None:
-        """Each serves, knows where each other one is, and hears from it."""
+        """Asserts that each member serves, and that it knows and reaches the address of every other member.
+        """
         for member in self.members:
             member.write()
         await_that('newcomers vote', lambda: not any(self.members[0].listed('wants_vote').values()))
@@ -135,7 +136,7 @@ class NetworkCluster(Cluster):
                        lambda: one.listed('peer_address').get(other.name, '').lower() == other.peer_address)
 
     def heal_s(self) -> float:
-        """Heals all cuts. Gives the time until every member has taken a write."""
+        """Heals all partitions, and returns the seconds until every member has accepted a write."""
         self.network.heal()
         healed = time.monotonic()
         with ThreadPoolExecutor(len(self.members)) as pool:

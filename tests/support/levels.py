@@ -1,4 +1,4 @@
-"""The format levels, and the programs of the commit at which each was frozen."""
+"""Lists the format levels, and provides the binaries of the commit at which each was frozen."""
 import fcntl
 import functools
 import os
@@ -20,10 +20,10 @@ COMMITS = {1: '705a2b5cf90c5fa4f82aabcfa76594997e2759d2',
 # A level has no commit while it may still change.
 LEVELS = [1, 2, 3, 4, 5, 6, 7, 8]
 NEWEST = LEVELS[-1]
-# The newest level of each release: 0.1.0 and 0.2.0.
+# These are the newest levels of the releases 0.1.0 and 0.2.0.
 RELEASES = [1, 7]
 LAST_LEVEL_IN_TABLES = 6
-# Each program takes minutes to build, so only long runs have those of the other levels.
+# Each binary takes minutes to build, so only long runs build those of the other levels.
 USUALLY_BUILT = sorted({*RELEASES, LAST_LEVEL_IN_TABLES, NEWEST - 1})
 GIT = ['git', '-C', str(ROOT)]
 
@@ -33,12 +33,12 @@ class Unavailable(unittest.SkipTest):
 
 
 def release_of(level: int) -> Path:
-    """Where a release may lie beside the project."""
+    """Returns the folder next to the checkout that may hold the files of a release."""
     return ROOT.parent / 'shared/releases' / COMMITS[level][:7]
 
 
 def released_file(level: int, name: str) -> Path:
-    """A file of a release that the tests do not build themselves."""
+    """Returns a file of a release that the tests do not build themselves."""
     file = release_of(level) / name
     if not file.exists():
         raise Unavailable(f'there is no {file}')
@@ -61,7 +61,7 @@ def demand_commit(commit: str) -> None:
 
 def unpack(commit: str, source: Path) -> None:
     demand_commit(commit)
-    # Under another name first: what was broken off must not pass for the sources.
+    # The sources get their name last, so that an interrupted extraction is not mistaken for them.
     partial = source.with_suffix('.partial')
     shutil.rmtree(partial, ignore_errors=True)
     partial.mkdir()
@@ -71,19 +71,22 @@ def unpack(commit: str, source: Path) -> None:
 
 
 def tools_for(level: int, program: str) -> tuple[str, str]:
-    """The compiler and its flags. A gaveld after level 1 gets little load, and clang builds it in
-    half the time without optimising."""
+    """Returns the compiler and its flags.
+
+    A gaveld after level 1 gets little load, and clang builds it in half the time without optimisation.
+    """
     return ('clang++', '-O0') if level > 1 and program == 'gaveld' else ('c++', '-O1')
 
 
 def built(level: int, program: str) -> Path:
-    """Builds it from the level's commit, in build/levels. `level-play` is that commit's gavel-play."""
+    """Builds the program from the level's commit, in build/levels. `level-play` is that commit's gavel-play.
+    """
     folder = ROOT / 'build/levels' / COMMITS[level][:7]
     compiler, flags = tools_for(level, program)
     source, build = folder / 'source', folder / f'build{flags}'
     folder.mkdir(parents=True, exist_ok=True)
     with open(folder / 'lock', 'w') as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)  # Tests run side by side.
+        fcntl.flock(lock, fcntl.LOCK_EX)  # Tests run in parallel.
         if not source.exists():
             unpack(COMMITS[level], source)
         configure = ['-S', str(source), '-B', str(build), '-G', 'Ninja', '-DBUILD_TESTING=OFF',

@@ -1,4 +1,4 @@
-"""One gaveld process, with its own directory, ports and log."""
+"""Runs one gaveld process with its own directory, ports and log."""
 import contextlib
 import http.client
 import os
@@ -16,10 +16,10 @@ from support.run import SANITIZED
 from support.seam import Seam
 
 MIB = 1 << 20
-# Under the thread sanitizer one megabyte holds a member up for most of an election timeout.
+# Under the thread sanitizer, one megabyte delays a member for most of an election timeout.
 SLOW = SANITIZED == 'thread'
 FOR_LARGE_VALUES = ['--election-timeout=8s'] if SLOW else []
-# A large write is refused after half of this timeout in line, and 30 of them may stand there.
+# A large write is rejected after it has queued for half of this timeout, and 30 of them may be queued.
 FOR_MANY_LARGE_VALUES = [*FOR_LARGE_VALUES, '--request-timeout=5m'] if SLOW else []
 REQUEST_TIMEOUT_S = 330 if SLOW else 30
 
@@ -40,7 +40,7 @@ class Member:
         self.options: list[str] = []
         self.log_format = 'text'
         self.group: int | None = None
-        self.context: ssl.SSLContext | None = None  # With one it is asked over TLS.
+        self.context: ssl.SSLContext | None = None  # If this is set, requests use TLS.
         self.process: subprocess.Popen[bytes] | None = None
 
     @property
@@ -78,11 +78,12 @@ class Member:
                                             group=self.group)
 
     def leave_the_group_of_root(self) -> None:
-        """Before its start; may_dump_core() needs it."""
+        """Runs the member in a group other than root's, for may_dump_core(). Call it before start()."""
         self.group = os.getegid() or 1
 
     def may_dump_core(self) -> bool:
-        """The kernel gives the files of a process that may not to root (proc(5))."""
+        """The kernel makes root the owner of the /proc files of a process that may not dump core (proc(5)).
+        """
         assert self.process and self.group
         return os.stat(f'/proc/{self.process.pid}/environ').st_gid == self.group
 
@@ -92,7 +93,7 @@ class Member:
     def send(self, number: int) -> None:
         if self.process:
             self.process.send_signal(number)
-        # Its other threads go on until the one that takes the signal has run.
+        # The other threads keep running until the thread that receives the signal has been scheduled.
         if number == signal.SIGSTOP and self.process and self.runs():
             os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
@@ -108,7 +109,7 @@ class Member:
         await_that('the state is written', lambda: self.status()['durable_applied'] >= applied)
 
     def stop_with_state_written(self) -> int:
-        """After large values, a plain stop may leave the state to the next start."""
+        """After large values, a plain stop may leave the writing of the state to the next start."""
         self.await_state_written()
         return self.stop()
 
@@ -128,7 +129,7 @@ class Member:
         return answer
 
     def delete(self, target: str) -> None:
-        """Asks until it is gone. A try whose outcome is not known may have deleted it."""
+        """Retries until the target is gone. An attempt whose outcome is unknown may have deleted it."""
         statuses: set[int] = set()
 
         def is_gone() -> bool:
@@ -139,7 +140,7 @@ class Member:
         await_that(f'{target} is deleted', is_gone)
 
     def comes_to(self, target: str) -> bool:
-        """Waits until it answers that well. False: it has ended instead."""
+        """Waits until a GET of the target succeeds. Returns False if the member exits first."""
         await_that(f'{self.name} answers {target}', lambda: not self.runs() or self.ask('GET', target).ok)
         return self.runs()
 
@@ -150,7 +151,7 @@ class Member:
         return self.ask('GET', '/v1/status').json()
 
     def alarm(self, code: str) -> dict[str, Any] | None:
-        """The first active alarm with this code. Released versions have no codes."""
+        """Returns the first active alarm with this code. Released versions have no codes."""
         return next((each for each in self.status()['active_alarms'] if each['code'] == code), None)
 
     def has_alarm(self, words: str) -> bool:
@@ -169,29 +170,32 @@ class Member:
             files += self.row_files()
         size = 0
         for file in files:
-            with contextlib.suppress(FileNotFoundError):  # A merge has removed it.
+            with contextlib.suppress(FileNotFoundError):  # A compaction has removed the file.
                 size += file.stat().st_size
         return size
 
     def row_files(self) -> list[Path]:
-        """The oldest first."""
+        """Returns the row files, oldest first."""
         return sorted(self.directory.glob('state/*.rows'), key=lambda file: int(file.name.split('-')[0]))
 
     def lose(self, folder: str = '') -> None:
-        """Removes its directory or a folder of it. It may make and rename files meanwhile."""
+        """Removes the data directory or one of its folders. The member may create and rename files meanwhile.
+        """
         def is_gone() -> bool:
             shutil.rmtree(self.directory / folder, ignore_errors=True)
             return not (self.directory / folder).exists()
         await_that('it is gone', is_gone)
 
     def has_settled(self) -> bool:
-        """A founder begins in tables. Its move frees blocks and inodes, so no volume stays full before it."""
+        """An initial member begins with its state in LMDB tables. The migration to row files frees blocks and
+        inodes, so a volume does not stay full before it is done.
+        """
         has_nothing_to_move = '--first-revision=1' in self.options
         return ((has_nothing_to_move or 'state-migrated' in self.log())
                 and (self.directory / 'state/reserve').exists())
 
     def fill_volume(self) -> None:
-        """As another program would, to the last block."""
+        """Fills the volume to the last block, as another program would."""
         assert self.volume.is_mount()
         with open(self.volume / 'filler', 'ab', buffering=0) as filler:
             try:
@@ -201,13 +205,18 @@ class Member:
                 pass
 
     def shrink_volume(self) -> bool:
-        """To what is used, which is quicker than filling a large one. False: it has grown meanwhile."""
+        """Shrinks the volume to the space in use, which is faster than filling a large one.
+
+        Returns False if the usage has grown meanwhile.
+        """
         options = f'remount,size={shutil.disk_usage(self.volume).used}'
         return subprocess.run(['mount', '--options-mode=ignore', '-o', options, self.volume]).returncode == 0
 
     def leave_room(self, free_bytes: int) -> None:
-        """Another program takes the reserve of a stopped member, and all but so much of the volume."""
-        (self.directory / 'state/reserve').unlink(missing_ok=True)  # A short first run makes none.
+        """Takes the reserve of a stopped member and all but `free_bytes` of its volume, as another program
+        would.
+        """
+        (self.directory / 'state/reserve').unlink(missing_ok=True)  # A short first run creates no reserve.
         self.fill_volume()
         filler = self.volume / 'filler'
         os.truncate(filler, filler.stat().st_size - free_bytes)

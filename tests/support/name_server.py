@@ -1,4 +1,4 @@
-"""A name server for IPv4 addresses (RFC 1035) that can be slow or silent."""
+"""Runs a DNS server for IPv4 addresses (RFC 1035) that can be slow or unresponsive."""
 import socket
 import struct
 import threading
@@ -7,7 +7,7 @@ from contextlib import suppress
 
 class NameServer:
     def __init__(self, address: str) -> None:
-        self.names: dict[str, list[str]] = {}  # In lower case.
+        self.names: dict[str, list[str]] = {}  # The names are in lower case.
         self.is_silent = False
         self.delay_s = 0.0
         self.unanswered = 0
@@ -35,7 +35,7 @@ class NameServer:
             at += 1 + length
         known = self.names.get('.'.join(labels))
         addresses = known if known and query[at + 1:at + 3] == b'\0\1' else []
-        flags = 0x8183 if known is None else 0x8180  # No such name, or no error.
+        flags = 0x8183 if known is None else 0x8180  # The response code is NXDOMAIN or NOERROR.
         answer = query[:2] + struct.pack('>5H', flags, 1, len(addresses), 0, 0) + query[12:at + 5]
         for address in addresses:
             answer += struct.pack('>3HIH', 0xC00C, 1, 1, 0, 4) + socket.inet_aton(address)

@@ -1,4 +1,4 @@
-"""Linux namespaces for tests that mount file systems or change the network."""
+"""Provides Linux namespaces for tests that mount file systems or change the network."""
 import functools
 import os
 import subprocess
@@ -16,8 +16,8 @@ def is_inside() -> bool:
 class Namespace:
     """Its mounts and interfaces are invisible outside, and disappear when the test exits."""
 
-    kinds: str  # Options of unshare(1).
-    probe: str  # A shell command that fails where the system does not permit what the tests need.
+    kinds: str  # These are options of unshare(1).
+    probe: str  # This shell command fails where the system does not permit what the tests need.
     needs_root: bool = False  # A user namespace has only one user, so switching users needs root.
 
     def __str__(self) -> str:
@@ -39,7 +39,8 @@ class Namespace:
             try:
                 output = process.communicate()[0]
             finally:
-                # After a timeout. With --pid, unshare blocks SIGTERM, and SIGKILL ends the namespace.
+                # This stops it after a timeout. With --pid, unshare blocks SIGTERM, and SIGKILL destroys the
+                # namespace.
                 process.kill() if '--pid' in self.kinds else process.terminate()
         return subprocess.CompletedProcess(command, process.returncode, output)
 

@@ -1,4 +1,4 @@
-"""Hosts in network namespaces of their own. The test's process is their router and their name server."""
+"""Provides hosts in separate network namespaces. The test's process is their router and their DNS server."""
 import itertools
 import os
 import subprocess
@@ -18,7 +18,7 @@ def ip(*commands: str, at: Iterable[str] = ()) -> None:
 
 
 def fresh_address() -> str:
-    """Packets to it vanish until a host takes it."""
+    """Returns an unused address. Packets to it are dropped until a host takes it."""
     number = next(NUMBERS)
     return f'10.1.{number // 200}.{number % 200 + 1}'
 
@@ -30,7 +30,7 @@ class Host:
         self.holder = subprocess.Popen(['unshare', '--net', 'cat'], stdin=subprocess.PIPE)
         namespace = f'/proc/{self.holder.pid}/ns/net'
         await_that('the host is there', lambda: os.readlink(namespace) != os.readlink('/proc/self/ns/net'))
-        self.enter = ['nsenter', f'--net={namespace}']  # Before a command that is to run there.
+        self.enter = ['nsenter', f'--net={namespace}']  # This prefix runs a command on the host.
         ip(f'link add name {self.link} type veth peer name eth0 netns {self.holder.pid}',
            f'address add {ROUTER}/32 dev {self.link}', f'link set {self.link} up')
         ip('link set lo up', 'link set eth0 up', at=self.enter)
@@ -50,7 +50,9 @@ class Host:
         self.address = address
 
     def silent_address(self) -> str:
-        """Its packets end at this host. The router itself is told at once that a fresh one is dead."""
+        """Returns an address whose packets this host drops. An unused address would fail at once on the
+        router.
+        """
         address = fresh_address()
         subprocess.run([*self.enter, 'sh', '-c', 'echo 0 >/proc/sys/net/ipv4/ip_forward'], check=True)
         ip(f'route add {address}/32 via {self.address} dev {self.link}')
@@ -63,7 +65,7 @@ class Host:
 
 
 class Network:
-    """One at a time, within the namespace HOSTS."""
+    """Sets up the router and DNS. It needs the namespace HOSTS, and only one may exist at a time."""
 
     def __init__(self, folder: Path) -> None:
         assert is_inside(), 'it would change the network of the machine'
@@ -79,7 +81,9 @@ class Network:
         self.rules: list[str] = []
 
     def cut(self, links: Iterable[tuple[Host, Host]], how: str = 'blackhole') -> None:
-        """Drops packets from the first of each pair to the second. With `unreachable` the router says so."""
+        """Drops packets from the first host of each pair to the second. With `unreachable`, the router
+        reports it.
+        """
         rules = [f'iif {one.link} to {other.address} {how}' for one, other in links]
         ip(*(f'rule add {rule}' for rule in rules))
         self.rules += rules

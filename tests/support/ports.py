@@ -1,4 +1,4 @@
-"""Free ports of loopback, for tests that run side by side."""
+"""Reserves free loopback ports for tests that run in parallel."""
 import random
 import socket
 

@@ -1,4 +1,4 @@
-"""A TCP proxy on loopback that limits bandwidth, adds latency, and injects faults into HTTP requests."""
+"""Runs a TCP proxy on loopback that limits bandwidth, adds latency, and injects HTTP faults."""
 import json
 import re
 import select
@@ -81,7 +81,8 @@ class Proxy:
     def __init__(self, target_port: int, bytes_per_second: int | None = None,
                  faults: FaultPlan | None = None) -> None:
         self.target_port, self.faults = target_port, faults
-        self.bytes_per_second = bytes_per_second  # In each direction. At 0, connections stall.
+        # The limit applies to each direction. At 0, connections stall.
+        self.bytes_per_second = bytes_per_second
         self.latency_s = 0.0
         self.passed_bytes = 0
         self.is_closed = False
@@ -147,11 +148,11 @@ class Proxy:
 
 
 class Connection:
-    """One client's connection through a proxy. Each direction has a thread."""
+    """Relays one client's connection through a proxy. Each direction has a thread."""
 
     def __init__(self, proxy: Proxy, client: socket.socket) -> None:
         self.proxy, self.client, self.member = proxy, client, proxy.new_socket()
-        self.fault = Fault.NONE  # The fault of the latest request.
+        self.fault = Fault.NONE  # This is the fault of the latest request.
 
     def serve(self) -> None:
         with self.client, self.member:

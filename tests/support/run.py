@@ -1,4 +1,4 @@
-"""The settings of a test run, which tests receive as the fixture `run`."""
+"""Defines the settings of a test run, which tests receive as the fixture `run`."""
 import os
 import random
 import subprocess
@@ -7,7 +7,7 @@ from pathlib import Path
 
 from support.checkout import ROOT
 
-SANITIZED = os.environ.get('GAVEL_SANITIZED', '')  # 'address', 'thread' or empty.
+SANITIZED = os.environ.get('GAVEL_SANITIZED', '')  # The value is 'address', 'thread' or empty.
 
 
 @dataclass

@@ -1,4 +1,4 @@
-"""A disk whose calls fail and that forgets what was not synced. seam.cc describes the files."""
+"""Controls a disk whose calls can fail and that loses unsynced data. seam.cc describes the control files."""
 import os
 import random
 import shutil
@@ -23,11 +23,11 @@ class Seam:
         (self.folder / 'fault').unlink(missing_ok=True)
 
     def fired(self) -> str:
-        """The call that failed; empty if none did."""
+        """Returns the call that failed, or '' if none did."""
         return (self.folder / 'fired').read_text() if (self.folder / 'fired').exists() else ''
 
     def set_full(self, full: bool) -> None:
-        """As a file system that copies on write: not even a file's own blocks can be written."""
+        """Simulates a full copy-on-write file system, on which even allocated blocks cannot be written."""
         if full:
             (self.folder / 'full').touch()
         else:
@@ -43,7 +43,8 @@ class Seam:
         return self.folder / ('%'.join(('root', *path.relative_to(self.root).parts)) + suffix)
 
     def lose_power(self, chance: random.Random) -> None:
-        """Only while no process runs. Of what was not synced, nothing or some pages are left."""
+        """Discards all or some of the pages that were not synced. Call it only while the member is stopped.
+        """
         share = chance.choice([0, 0.5])
         for path in list(self.root.rglob('*')):
             if self.kept(path, '.was').exists() and not self.kept(path, '.named').exists():

@@ -1,4 +1,4 @@
-"""A cluster whose members each have their own files of TLS."""
+"""Provides a cluster in which each member has its own certificates and keys."""
 import json
 import os
 import socket
@@ -22,7 +22,7 @@ def file_of(member: Member, option: str) -> Path:
 
 
 def set_option(member: Member, option: str, value: object = None) -> None:
-    """For its next start. None takes the option away."""
+    """Sets an option for the member's next start. None removes the option."""
     member.options = [each for each in member.options if not each.startswith(f'--{option}=')]
     if value is not None:
         member.options.append(f'--{option}={value}')
@@ -38,7 +38,7 @@ def await_log(member: Member, words: str, times: int = 1) -> None:
 
 
 def renew(member: Member, option: str, *sources: Path) -> None:
-    """Returns when the member has taken the file over."""
+    """Replaces a file, and waits until the member has reloaded it."""
     before = member.log().count('certificates-reloaded')
     replace(file_of(member, option), *sources)
     await_log(member, 'certificates-reloaded', before + 1)
@@ -97,7 +97,7 @@ class TlsCluster(Cluster):
         return context.wrap_socket(plain, server_hostname='127.0.0.1')
 
     def environment(self) -> dict[str, str]:
-        """For gavel, as the tester."""
+        """Returns the variables with which gavel presents the certificate `tester`."""
         endpoints = [f'{"https" if each.context else "http"}://127.0.0.1:{each.port}'
                      for each in self.members]
         return {'PATH': f'{self.run.programs}:{os.environ["PATH"]}', 'GAVEL_ENDPOINTS': ','.join(endpoints),

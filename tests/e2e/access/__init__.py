@@ -1,1 +1,1 @@
-"""Identities, tokens, policies and the audit log."""
+"""These tests cover identities, tokens, policies and the audit log."""

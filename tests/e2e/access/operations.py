@@ -1,4 +1,4 @@
-"""A well-formed request for each operation of the OpenAPI document that a member serves."""
+"""Provides a well-formed request for each operation in the OpenAPI document that a member serves."""
 import re
 from dataclasses import dataclass
 
@@ -28,7 +28,7 @@ class Operation:
 
 
 def guarded_operations(caller: Caller, session: str) -> list[Operation]:
-    """All that need a right. The session is somebody else's."""
+    """Returns all operations that need a permission. The session belongs to another identity."""
     found = []
     for path, item in caller.call('GET', '/openapi.json')['paths'].items():
         which = session if 'sessions' in path else 16 * 'f' if 'tokens' in path else '3'

@@ -1,4 +1,4 @@
-"""The audit has each refusal and each act of an operator, and neither a value nor a token."""
+"""The audit log records each denial and each administrative action, and never a value or a token."""
 import json
 import os
 import signal
@@ -20,7 +20,7 @@ def line_of(file: Path, request: str) -> Any:
 
 
 @pytest.mark.smoke
-def test_lines_tell_who_did_what_and_hold_no_secret(run: Run) -> None:
+def test_audit_records_name_the_identity_and_the_action_and_hold_no_secret(run: Run) -> None:
     with AccessCluster(run, options=['--log-level=debug', '--trusted-proxies=127.0.0.0/8']) as cluster:
         file = cluster.folder / 'audit'
         cluster.members[0].options += [f'--audit-file={file}', '--audit-writes=true']
@@ -47,7 +47,7 @@ def test_lines_tell_who_did_what_and_hold_no_secret(run: Run) -> None:
         assert app.token.split('_')[2] not in kept + said.decode()
 
 
-def test_an_audit_that_cannot_be_written_raises_an_alarm_and_stops_service_if_told_to(run: Run) -> None:
+def test_an_unwritable_audit_log_raises_an_alarm_and_stops_writes_if_it_is_required(run: Run) -> None:
     with AccessCluster(run, options=['--audit-writes=true']) as cluster:
         lenient, strict, _ = cluster.members
         for member in lenient, strict:
@@ -71,7 +71,7 @@ def test_an_audit_that_cannot_be_written_raises_an_alarm_and_stops_service_if_to
         assert line_of(lenient.volume / 'audits/audit', 'meanwhile')['status'] == 201
 
 
-def test_a_log_that_takes_no_line_stops_a_required_audit(run: Run) -> None:
+def test_a_required_audit_fails_when_the_log_is_unwritable(run: Run) -> None:
     with AccessCluster(run, 1, ['--audit-required=true']) as cluster:
         member = cluster.members[0]
         kept, member.log_file = member.log_file, Path('/dev/full')
@@ -81,7 +81,7 @@ def test_a_log_that_takes_no_line_stops_a_required_audit(run: Run) -> None:
         assert cluster.root.ask('POST', 'access/enable').json()['code'] == 'audit-failed'
 
 
-def test_a_stop_waits_for_the_reader_of_a_pipe_or_counts_what_is_lost(run: Run) -> None:
+def test_a_shutdown_waits_for_the_reader_of_a_pipe_or_reports_lost_records(run: Run) -> None:
     for reads in True, False:
         with AccessCluster(run, 1, ['--audit-writes=true']) as cluster:
             member = cluster.members[0]
@@ -90,7 +90,7 @@ def test_a_stop_waits_for_the_reader_of_a_pipe_or_counts_what_is_lost(run: Run) 
             with open(os.open(pipe, os.O_RDONLY | os.O_NONBLOCK), 'rb') as reader:
                 os.set_blocking(reader.fileno(), True)
                 cluster.start()
-                for _ in range(600):  # More than twice what a pipe holds.
+                for _ in range(600):  # These records are more than twice what a pipe holds.
                     assert member.ask('PUT', '/v1/config/a').ok
 
                 member.send(signal.SIGTERM)
@@ -101,7 +101,7 @@ def test_a_stop_waits_for_the_reader_of_a_pipe_or_counts_what_is_lost(run: Run) 
             assert ('event=audit-records-lost' in member.log()) != reads
 
 
-def test_a_check_of_the_options_looks_at_the_place_of_the_audit(run: Run) -> None:
+def test_check_config_validates_the_path_of_the_audit_file(run: Run) -> None:
     with AccessCluster(run, 1) as cluster:
         for name, code in ('audit', 0), ('missing/audit', 1), ('.', 1):
             checked = subprocess.run([run.programs / 'gaveld', '--check-config', '--data-dir=new',

@@ -1,4 +1,4 @@
-"""gavel manages access, and takes its token from a file."""
+"""gavel manages access control, and reads its access token from a file."""
 import json
 import stat
 import subprocess
@@ -11,7 +11,7 @@ from support.run import Run
 
 
 @pytest.mark.smoke
-def test_an_operator_gives_rights_and_is_told_why(run: Run) -> None:
+def test_an_administrator_grants_permissions_and_gets_each_decision_explained(run: Run) -> None:
     with AccessCluster(run) as cluster:
         cluster.close()
         for line in ('policy set deployers --config app/=read,write --locks deploy/=acquire',
@@ -36,7 +36,7 @@ def test_an_operator_gives_rights_and_is_told_why(run: Run) -> None:
         assert cluster.gavel('sudo token create ci --file -').startswith('gavel_')
 
 
-def test_status_and_top_tell_of_access(run: Run) -> None:
+def test_status_and_top_report_access_control(run: Run) -> None:
     with AccessCluster(run, 1) as cluster:
         def last_column() -> list[str]:
             return [line.split()[-1] for line in cluster.gavel('sudo status -o table').splitlines()[:2]]
@@ -52,13 +52,13 @@ def test_status_and_top_tell_of_access(run: Run) -> None:
         for _ in range(3):
             assert cluster.anonymous.ask('GET', 'config').status == 403
         assert ' 3 denied' in (told := cluster.gavel('sudo top -o table')), told
-        # It looks twice, and tries the port without a token only once.
+        # top polls twice, but tries the port without a token only once.
         port = cluster.environment()['GAVEL_ENDPOINTS']
         assert json.loads(cluster.gavel(f'sudo --endpoint {port} top -o json'))['refusals'] == 4
         assert cluster.status(cluster.members[0])['access']['refusals'] == 4
 
 
-def test_a_token_file_is_read_as_people_save_it_and_no_message_holds_a_token(run: Run) -> None:
+def test_a_token_file_is_read_in_any_common_encoding_and_no_message_holds_a_token(run: Run) -> None:
     with AccessCluster(run, 1) as cluster:
         cluster.close()
         token, file = cluster.enrol('app', ALL_KEYS).token, cluster.folder / 'token'
@@ -94,7 +94,7 @@ def test_a_held_lock_outlives_the_rotation_of_its_token(run: Run) -> None:
         assert holder.returncode == 0
 
 
-def test_a_lock_that_the_new_token_cannot_release_is_told_of(run: Run) -> None:
+def test_a_lock_that_the_new_token_cannot_release_is_reported(run: Run) -> None:
     with AccessCluster(run, 1) as cluster:
         cluster.close()
         for lock, rule in ('a', ALL_LOCKS), ('b', ALL_KEYS):
@@ -114,7 +114,7 @@ def test_login_keeps_a_token_for_its_own_cluster_only(run: Run) -> None:
         cluster.gavel(f'--endpoint {endpoint} get a', 125, GAVEL_ENDPOINTS='', GAVEL_CLUSTER='prod')
 
 
-def test_a_watch_tells_that_it_sees_a_part_and_takes_no_hidden_key_for_deleted(run: Run) -> None:
+def test_a_watch_reports_that_it_is_partial_and_shows_no_hidden_key_as_deleted(run: Run) -> None:
     with AccessCluster(run, 1) as cluster:
         cluster.close()
         (cluster.folder / 'token').write_text(cluster.enrol('app', {'config': 'a', 'allow': ['read']}).token)
@@ -135,7 +135,7 @@ def test_a_watch_tells_that_it_sees_a_part_and_takes_no_hidden_key_for_deleted(r
             assert len(rest) == 1 and '"a"' in rest[0], rest
 
 
-def test_a_command_is_stopped_at_the_keep_alive_after_its_identity_was_thrown_out(run: Run) -> None:
+def test_a_command_is_stopped_at_the_next_keep_alive_after_its_identity_loses_access(run: Run) -> None:
     with AccessCluster(run, 1) as cluster:
         cluster.close()
         (cluster.folder / 'token').write_text(cluster.enrol('app', ALL_LOCKS).token)
@@ -146,7 +146,7 @@ def test_a_command_is_stopped_at_the_keep_alive_after_its_identity_was_thrown_ou
         assert 'at risk' not in told and 'could not end' not in told, told
 
 
-def test_a_break_is_not_missed_by_a_holder_that_has_lost_its_right(run: Run) -> None:
+def test_a_holder_that_has_lost_its_permission_still_detects_a_broken_lock(run: Run) -> None:
     with AccessCluster(run, 1) as cluster:
         cluster.close()
         (cluster.folder / 'token').write_text(cluster.enrol('app', ALL_LOCKS).token)

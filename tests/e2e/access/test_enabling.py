@@ -1,4 +1,4 @@
-"""Access control is switched on, and anonymous is narrowed, while clients work."""
+"""Access control is enabled, and anonymous access is restricted, while clients are working."""
 import itertools
 import subprocess
 import threading
@@ -9,14 +9,14 @@ from support.asking import await_that
 from support.run import Run
 
 
-def test_no_write_and_no_lock_is_lost_on_the_way(run: Run) -> None:
+def test_enabling_access_control_loses_no_write_and_no_lock(run: Run) -> None:
     with AccessCluster(run) as cluster, ThreadPoolExecutor(3) as pool:
         cluster.start()
         writers = [Caller(each) for each in cluster.members]
         counts, done = [0, 0, 0], threading.Event()
 
         def write(which: int) -> None:
-            """Each write is sent twice, and may get its token in between."""
+            """Each write is sent twice, and the writer may get its token between the two."""
             for number in itertools.takewhile(lambda _: not done.is_set(), itertools.count(1)):
                 for _ in range(2):
                     told = writers[which].call('PUT', f'config/{which}', number,
@@ -62,7 +62,7 @@ def test_no_write_and_no_lock_is_lost_on_the_way(run: Run) -> None:
         assert [app.call('GET', f'config/{each}') for each in range(3)] == counts
 
 
-def test_only_the_socket_switches_it_on_and_a_token_changes_nothing_before(run: Run) -> None:
+def test_only_the_socket_can_enable_access_control_and_tokens_are_ignored_until_then(run: Run) -> None:
     with AccessCluster(run) as cluster:
         cluster.start()
         stranger = Caller(cluster.members[1], 'of-a-proxy')
@@ -76,7 +76,7 @@ def test_only_the_socket_switches_it_on_and_a_token_changes_nothing_before(run: 
         assert stranger.ask('GET', 'config/a').status == 401 and cluster.anonymous.ask('GET', 'config/a').ok
 
 
-def test_a_watch_from_before_counts_among_the_anonymous(run: Run) -> None:
+def test_a_watch_that_was_opened_earlier_counts_as_an_anonymous_client(run: Run) -> None:
     with AccessCluster(run, 1, ['--trusted-proxies=127.0.0.1']) as cluster:
         cluster.start()
         connection = cluster.anonymous.connect()
@@ -86,7 +86,7 @@ def test_a_watch_from_before_counts_among_the_anonymous(run: Run) -> None:
             await_that('it is known', lambda: '192.0.2.7' in cluster.gavel('sudo access status'))
 
 
-def test_it_outlives_a_restart_of_all_and_names_who_changed_a_key(run: Run) -> None:
+def test_access_control_survives_a_full_restart_and_records_who_changed_a_key(run: Run) -> None:
     with AccessCluster(run) as cluster:
         cluster.close()
         app = cluster.enrol('app', ALL_KEYS)

@@ -1,4 +1,4 @@
-"""A cluster that is born closed, and newcomers with invitations."""
+"""A cluster can deny access from its bootstrap on, and joining members need join tokens."""
 import os
 import secrets
 
@@ -17,7 +17,7 @@ def invite(cluster: AccessCluster, name: str, newcomer: Member) -> None:
 
 
 @pytest.mark.smoke
-def test_a_cluster_is_born_closed_with_its_first_operator(run: Run) -> None:
+def test_a_cluster_can_bootstrap_with_access_denied_and_one_administrator(run: Run) -> None:
     with AccessCluster(run, options=['--require-access=true']) as cluster:
         token = f'gavel_{secrets.token_hex(8)}_{secrets.token_hex(32)}'
         (cluster.folder / 'admin.token').write_text(token)
@@ -39,7 +39,7 @@ def test_a_cluster_is_born_closed_with_its_first_operator(run: Run) -> None:
         assert Caller(cluster.members[2], token).call('GET', 'access')['operator']
 
 
-def test_nobody_with_the_list_joins_a_lone_host_that_has_the_same_first_token(run: Run) -> None:
+def test_an_initial_cluster_never_joins_a_single_member_with_the_same_first_token(run: Run) -> None:
     with AccessCluster(run) as cluster:
         file = cluster.folder / 'admin.token'
         file.write_text(f'gavel_{secrets.token_hex(8)}_{secrets.token_hex(32)}')
@@ -53,12 +53,12 @@ def test_nobody_with_the_list_joins_a_lone_host_that_has_the_same_first_token(ru
         os.mkfifo(cluster.folder / 'pipe')
 
         outsider.start()
-        (cluster.folder / 'pipe').write_text(file.read_text())  # It can be read only once.
+        (cluster.folder / 'pipe').write_text(file.read_text())  # A pipe can be read only once.
 
         await_that('it waits', lambda: 'it is a single-member cluster' in outsider.log(), 20)
 
 
-def test_a_founder_reads_its_first_token_from_a_pipe(run: Run) -> None:
+def test_an_initial_member_reads_its_first_token_from_a_pipe(run: Run) -> None:
     with AccessCluster(run, 1, ['--require-access=true']) as cluster:
         token, member = f'gavel_{secrets.token_hex(8)}_{secrets.token_hex(32)}', cluster.members[0]
         os.mkfifo(pipe := cluster.folder / 'pipe')
@@ -70,7 +70,7 @@ def test_a_founder_reads_its_first_token_from_a_pipe(run: Run) -> None:
         assert member.comes_to('/readyz') and Caller(member, token).call('GET', 'access')['operator']
 
 
-def test_a_wait_for_a_token_ends_with_a_stop_or_with_its_pipe(run: Run) -> None:
+def test_a_wait_for_a_token_ends_on_shutdown_or_when_its_pipe_closes(run: Run) -> None:
     with AccessCluster(run, 1) as cluster:
         os.mkfifo(pipe := cluster.folder / 'pipe')
         for options in (['--require-access=true', f'--first-token-file={pipe}'],
@@ -86,7 +86,7 @@ def test_a_wait_for_a_token_ends_with_a_stop_or_with_its_pipe(run: Run) -> None:
             assert member.wait() != 0 and str(pipe) in member.log()
 
 
-def test_only_a_start_that_founds_needs_the_first_token(run: Run) -> None:
+def test_only_a_bootstrap_needs_the_first_token(run: Run) -> None:
     with AccessCluster(run) as cluster:
         missing = ['--require-access=true', f'--first-token-file={cluster.folder}/missing']
         cluster.close()
@@ -105,7 +105,7 @@ def test_only_a_start_that_founds_needs_the_first_token(run: Run) -> None:
         assert not founder.comes_to('/livez') and '--first-token-file' in founder.log()
 
 
-def test_a_cluster_in_use_is_not_closed_by_the_option_of_a_member_that_lags(run: Run) -> None:
+def test_require_access_on_a_lagging_member_does_not_restrict_a_cluster_in_use(run: Run) -> None:
     with AccessCluster(run) as cluster:
         cluster.start()
         strict = cluster.members[2]
@@ -124,7 +124,7 @@ def test_a_cluster_in_use_is_not_closed_by_the_option_of_a_member_that_lags(run:
         cluster.start()
 
 
-def test_a_newcomer_needs_an_invitation_for_its_name_which_serves_once(run: Run) -> None:
+def test_a_joining_member_needs_a_single_use_join_token_for_its_name(run: Run) -> None:
     with AccessCluster(run) as cluster:
         cluster.close()
         cluster.root.call('PUT', 'config/a', 1)

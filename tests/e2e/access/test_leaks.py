@@ -1,4 +1,4 @@
-"""Neither a kept connection, nor a stopwatch, nor a crash gives away what belongs to another."""
+"""Connection reuse, response times and core dumps leak nothing that belongs to another identity."""
 import random
 import time
 
@@ -7,7 +7,7 @@ from support.asking import ask
 from support.run import Run
 
 
-def test_each_request_of_a_kept_connection_counts_by_its_own_token_and_the_newest_rules(run: Run) -> None:
+def test_each_request_on_a_reused_connection_is_authorised_by_its_token_and_the_latest_rules(run: Run) -> None:
     with AccessCluster(run, 1) as cluster:
         cluster.close()
         cluster.root.call('PUT', 'config/a', 1)
@@ -33,7 +33,10 @@ def test_each_request_of_a_kept_connection_counts_by_its_own_token_and_the_newes
 
 
 def share_in_which_the_key_is_slower(caller: Caller, method: str, pairs: int) -> float:
-    """A half, if nothing tells a key that is there from one that is not. The order is by chance."""
+    """Returns about 0.5 if timing does not distinguish an existing key from a missing one.
+
+    The order within each pair is random.
+    """
     connection, slower, chance = caller.connect(), 0, random.Random(1)
     for _ in range(pairs):
         took = {}
@@ -45,14 +48,14 @@ def share_in_which_the_key_is_slower(caller: Caller, method: str, pairs: int) ->
     return slower / pairs
 
 
-def test_a_refusal_takes_as_long_whether_the_key_is_there_or_not(run: Run) -> None:
+def test_a_denial_takes_as_long_for_an_existing_key_as_for_a_missing_one(run: Run) -> None:
     with AccessCluster(run) as cluster:
         cluster.close()
         cluster.root.call('PUT', 'config/here', 500_000 * 'x')
         assert share_in_which_the_key_is_slower(cluster.enrol('reader', ALL_KEYS), 'GET', 300) > 0.58
         outsider = cluster.enrol('outsider', {'config': 'other/', 'allow': ['read', 'write']})
         for method in 'GET', 'DELETE':
-            # Five standard deviations of as many tosses of a coin.
+            # The margin is five standard deviations of as many coin tosses.
             assert 0.42 < (share := share_in_which_the_key_is_slower(outsider, method, 1_000)) < 0.58, share
 
 

@@ -1,4 +1,4 @@
-"""A backup that is older than a revocation brings nobody back unasked."""
+"""A backup that is older than a revocation restores the revoked access only if the operator chooses so."""
 import re
 import subprocess
 
@@ -6,7 +6,7 @@ from support.access import ALL_KEYS, AccessCluster
 from support.run import Run
 
 
-def test_the_operator_chooses_between_the_old_access_and_none(run: Run) -> None:
+def test_a_restore_requires_a_choice_between_keeping_and_resetting_access(run: Run) -> None:
     with AccessCluster(run) as cluster:
         cluster.close()
         fired = cluster.enrol('fired', ALL_KEYS)

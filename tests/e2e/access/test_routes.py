@@ -1,4 +1,4 @@
-"""No route serves a caller who lacks its right, and no answer tells more than it may."""
+"""No route serves a caller that lacks its permission, and no response reveals more than is permitted."""
 import json
 import re
 import signal
@@ -15,7 +15,7 @@ APP = {'config': 'app/', 'allow': ['read', 'write']}
 OF_ITSELF = '/(v1/(members|status|health)|livez|readyz|metrics)'
 
 
-def test_every_route_refuses_at_every_member_and_fills_no_log(run: Run) -> None:
+def test_every_member_denies_every_route_without_writing_to_the_replicated_log(run: Run) -> None:
     with AccessCluster(run) as cluster:
         cluster.close()
         nobody = cluster.enrol('nobody')
@@ -26,7 +26,7 @@ def test_every_route_refuses_at_every_member_and_fills_no_log(run: Run) -> None:
             expect_all_refused(operations, Caller(member), 403)
             for token in 'wrong', nobody.token[:-4] + '0000':
                 expect_all_refused(operations, Caller(member, token), 401)
-        # Each member may note that the token was used.
+        # Each member may record that the token was used.
         assert cluster.status(cluster.members[0])['applied'] <= before + 3
 
 
@@ -42,7 +42,7 @@ def test_a_member_that_has_missed_a_revocation_does_nothing_for_that_token(run: 
         for member in others:
             member.send(signal.SIGSTOP)
         laggard.start()
-        # A member tells of itself, and gives stale reads, by the state that it has.
+        # A member serves its own status and stale reads from its local state.
         assert laggard.comes_to('/livez') and fired.at(laggard).ask('GET', 'status').ok
         asked = {each.name: pool.submit(each.ask, fired.at(laggard)) for each in operations}
         for each in operations:
@@ -60,7 +60,7 @@ def test_a_member_that_has_missed_a_revocation_does_nothing_for_that_token(run: 
         assert cluster.root.ask('GET', 'config/x').status == 404
 
 
-def test_a_large_acquire_that_waited_for_its_right_can_be_repeated(run: Run) -> None:
+def test_a_large_acquire_that_waited_for_its_permission_can_be_retried(run: Run) -> None:
     with AccessCluster(run) as cluster:
         cluster.close()
         app = cluster.enrol('app', APP)
@@ -81,10 +81,10 @@ def test_a_large_acquire_that_waited_for_its_right_can_be_repeated(run: Run) -> 
             connection.close()
 
             assert cluster.members[0].ask('POST', '/v1/locks', body, fields).status == 201
-        assert firsts - {503} == {201}, firsts  # Behind a 503 the second request is no repeat.
+        assert firsts - {503} == {201}, firsts  # After a 503, the second request is not a retry.
 
 
-def test_a_refusal_is_the_same_whether_the_key_is_there_or_not(run: Run) -> None:
+def test_a_denial_is_the_same_for_an_existing_key_and_a_missing_one(run: Run) -> None:
     with AccessCluster(run) as cluster:
         cluster.close()
         app = cluster.enrol('app', APP)
@@ -104,7 +104,7 @@ def test_a_refusal_is_the_same_whether_the_key_is_there_or_not(run: Run) -> None
 
 
 @pytest.mark.smoke
-def test_lists_leave_out_what_may_not_be_read(run: Run) -> None:
+def test_lists_omit_entries_that_the_caller_may_not_read(run: Run) -> None:
     with AccessCluster(run) as cluster:
         cluster.close()
         app = cluster.enrol('app', APP, {'config': 'z', 'allow': ['read']},
@@ -125,7 +125,7 @@ def test_lists_leave_out_what_may_not_be_read(run: Run) -> None:
         assert [each['id'] for each in app.call('GET', 'sessions')['sessions']] == [own]
 
 
-def test_a_lock_that_is_refused_names_no_holder_to_one_who_may_not_read_it(run: Run) -> None:
+def test_a_rejected_acquire_names_the_holder_only_to_a_caller_that_may_read_the_lock(run: Run) -> None:
     with AccessCluster(run) as cluster:
         cluster.close()
         blind, seeing = cluster.enrol('blind', {'locks': '', 'allow': ['acquire']}), cluster.enrol(
@@ -135,7 +135,7 @@ def test_a_lock_that_is_refused_names_no_holder_to_one_who_may_not_read_it(run: 
         assert (refused := blind.ask('PUT', 'locks/a?ttl=1m')).status == 409 and holder not in refused.body
 
 
-def test_the_past_needs_history_beyond_where_watches_resume(run: Run) -> None:
+def test_reads_older_than_the_watch_history_need_the_history_permission(run: Run) -> None:
     with AccessCluster(run) as cluster:
         cluster.close()
         reader = cluster.enrol('reader', ALL_KEYS)

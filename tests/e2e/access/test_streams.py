@@ -1,4 +1,4 @@
-"""What is taken away ends watches and waits at once, and disturbs nobody else."""
+"""A withdrawn permission ends its watches and waits at once, and affects no other client."""
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
@@ -13,7 +13,7 @@ def await_waiting(cluster: AccessCluster, member: Member, count: int) -> None:
     await_that(f'{count} wait', lambda: line in cluster.root.at(member).ask('GET', '/metrics').body)
 
 
-def test_a_stream_shows_only_what_may_be_read_and_ends_with_the_reason(run: Run) -> None:
+def test_a_stream_shows_only_readable_keys_and_reports_why_it_closes(run: Run) -> None:
     with AccessCluster(run) as cluster:
         cluster.close()
         callers = [cluster.enrol(name, {'config': 'app/', 'allow': ['read']})
@@ -49,7 +49,7 @@ def test_no_event_follows_the_revision_of_a_revocation_under_load(run: Run) -> N
             assert event['event'] == 'access' and all(each.result() for each in writes)
 
 
-def test_waits_end_with_their_right_and_the_lock_goes_to_the_next(run: Run) -> None:
+def test_a_wait_ends_when_its_permission_is_withdrawn_and_the_lock_goes_to_the_next_waiter(run: Run) -> None:
     with AccessCluster(run) as cluster, ThreadPoolExecutor(5) as pool:
         cluster.close()
         revoked, narrowed, spared = [cluster.enrol(name, ALL_LOCKS, ALL_KEYS).at(member) for name, member in
@@ -87,7 +87,7 @@ def test_a_session_serves_only_its_identity_at_any_member(run: Run) -> None:
         assert other.ask('PUT', 'locks/a?ttl=1m').ok
 
 
-def test_a_revoked_token_is_not_told_the_grant_that_its_successor_waited_for(run: Run) -> None:
+def test_a_revoked_token_does_not_receive_the_grant_that_its_replacement_waited_for(run: Run) -> None:
     with AccessCluster(run) as cluster, ThreadPoolExecutor(2) as pool:
         cluster.close()
         old, new = cluster.enrol('app', ALL_LOCKS), cluster.token_for('app').at(cluster.members[1])
@@ -105,7 +105,7 @@ def test_a_revoked_token_is_not_told_the_grant_that_its_successor_waited_for(run
         assert first.result().status == 401 and second.result().ok
 
 
-def test_a_wait_with_a_token_that_counted_as_none_is_told_its_grant_after_a_narrowing(run: Run) -> None:
+def test_a_wait_with_an_ignored_token_receives_its_grant_after_anonymous_is_restricted(run: Run) -> None:
     with AccessCluster(run, 1) as cluster, ThreadPoolExecutor(1) as pool:
         cluster.switch_on()
         held = cluster.root.call('PUT', 'locks/a?ttl=10m')

@@ -1,4 +1,4 @@
-"""Tokens expire by elapsed time, and an identity takes no more than its share."""
+"""Tokens expire by elapsed time, and an identity cannot exceed its limits."""
 import time
 
 import pytest
@@ -22,7 +22,7 @@ def test_a_token_expires_on_a_quiet_cluster(run: Run) -> None:
         assert brief.token_id not in cluster.gavel('sudo token ls')
 
 
-def test_clocks_that_jump_by_years_neither_end_nor_prolong_a_token(run: Run) -> None:
+def test_clocks_that_jump_by_years_neither_expire_nor_extend_a_token(run: Run) -> None:
     with AccessCluster(run) as cluster:
         clock = cluster.folder / 'clock'
         clock.write_text('0')
@@ -44,7 +44,7 @@ def test_clocks_that_jump_by_years_neither_end_nor_prolong_a_token(run: Run) -> 
 
 
 @pytest.mark.smoke
-def test_a_token_is_shown_once_counts_everywhere_at_once_and_tells_its_last_use(run: Run) -> None:
+def test_a_token_is_shown_once_is_valid_everywhere_at_once_and_records_its_last_use(run: Run) -> None:
     with AccessCluster(run) as cluster:
         cluster.close()
         cluster.enrol('app', ALL_KEYS)
@@ -67,7 +67,7 @@ def test_a_token_is_shown_once_counts_everywhere_at_once_and_tells_its_last_use(
         assert not [each for each in files if secret in each.read_bytes()]
 
 
-def test_limits_hold_one_identity_and_never_a_keep_alive_or_a_release(run: Run) -> None:
+def test_limits_apply_to_one_identity_and_never_to_a_keep_alive_or_a_release(run: Run) -> None:
     with AccessCluster(run) as cluster:
         cluster.close()
         greedy, other = cluster.enrol('greedy', ALL_LOCKS, ALL_KEYS, sessions=1, streams=1), cluster.enrol(

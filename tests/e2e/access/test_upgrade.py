@@ -7,7 +7,7 @@ from support.levels import gaveld_of, released_file
 from support.run import Run
 
 
-def test_it_is_switched_on_only_when_no_old_member_is_left(run: Run) -> None:
+def test_access_control_can_be_enabled_only_when_no_old_member_is_left(run: Run) -> None:
     with AccessCluster(run) as cluster:
         old = cluster.members[2]
         options, old.gaveld = old.options, gaveld_of(1)
@@ -28,7 +28,7 @@ def test_it_is_switched_on_only_when_no_old_member_is_left(run: Run) -> None:
         cluster.expect_whole()
 
 
-def test_the_released_cli_works_until_anonymous_loses_its_rights(run: Run) -> None:
+def test_the_released_cli_works_until_anonymous_access_is_restricted(run: Run) -> None:
     lock = [str(released_file(1, 'gavel')), 'lock', 'a', '--', 'true']
     with AccessCluster(run) as cluster:
         cluster.switch_on()

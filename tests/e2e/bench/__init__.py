@@ -1,1 +1,1 @@
-"""The benchmark programs run and report."""
+"""These tests check that the benchmark programs run and report their figures."""

@@ -13,7 +13,7 @@ def benchmark(run, folder, program, arguments, *more):
     return output
 
 
-def test_heavy_clients_cause_no_refusal_for_a_small_one(run, tmp_path):
+def test_heavy_clients_cause_no_rejection_for_a_light_one(run, tmp_path):
     timeouts = ['--gaveld-options=--election-timeout=8s --request-timeout=60s'] if SLOW else []
     output = benchmark(run, tmp_path, 'neighbours', 'large-puts=100 --seconds 3 --report-only', *timeouts)
     assert re.search(r'refused 0, .* heavy {"20', output, re.S), output

@@ -1,1 +1,1 @@
-"""gavel with shells, signals, pipes and slow connections."""
+"""These tests run gavel with shells, signals, pipes and slow connections."""

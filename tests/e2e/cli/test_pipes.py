@@ -1,4 +1,4 @@
-"""Whoever should read the output has stopped, or has gone."""
+"""gavel keeps working when the reader of its output has stalled or exited."""
 import os
 import select
 import signal
@@ -12,7 +12,8 @@ from support.run import Run
 
 
 def terminal_with_little_room(desk: Desk) -> int:
-    """It says that it has room, and takes less than a few hundred bytes. Nobody reads it."""
+    """Returns a terminal without a reader that polls as writable, but accepts less than a few hundred bytes.
+    """
     def fill(lines: int) -> tuple[int, int]:
         master, slave = os.openpty()
         desk.callback(os.close, master)
@@ -33,7 +34,7 @@ def waiters(desk: Desk, lock: str) -> int:
     return int(desk.ask('GET', f'/v1/locks/{lock}').json()['queue_length'])
 
 
-def test_a_last_message_that_nobody_reads_holds_neither_the_lock_nor_the_end(run: Run) -> None:
+def test_an_unread_last_message_delays_neither_the_release_nor_the_exit(run: Run) -> None:
     with Desk(run) as desk:
         reader, full = os.pipe2(os.O_NONBLOCK)
         desk.callback(os.close, reader)
@@ -47,7 +48,7 @@ def test_a_last_message_that_nobody_reads_holds_neither_the_lock_nor_the_end(run
         assert holder.wait(20) == 127
 
 
-def test_a_terminal_that_takes_half_a_message_holds_up_no_waiter(run: Run) -> None:
+def test_a_terminal_that_accepts_half_a_message_blocks_no_waiter(run: Run) -> None:
     with Desk(run) as desk:
         lock = 'a' * 400
         assert desk.ask('PUT', f'/v1/locks/{lock}?ttl=1h').ok
@@ -57,7 +58,7 @@ def test_a_terminal_that_takes_half_a_message_holds_up_no_waiter(run: Run) -> No
         assert waiter.wait(20) == 128 + signal.SIGTERM and waiters(desk, lock) == 0
 
 
-def test_a_terminal_that_nobody_reads_holds_up_no_signal(run: Run) -> None:
+def test_an_unread_terminal_delays_no_signal(run: Run) -> None:
     with Desk(run) as desk:
         assert desk.ask('PUT', '/v1/config/k', b'x' * 50_000).ok
         for words in ['watch', 'k', '--snapshot', '-o', 'value'], ['top', '--interval=100ms']:
@@ -68,7 +69,7 @@ def test_a_terminal_that_nobody_reads_holds_up_no_signal(run: Run) -> None:
             assert writer.wait(20) == 128 + signal.SIGTERM, words
 
 
-def test_a_lock_goes_on_when_the_reader_of_its_messages_has_gone(run: Run) -> None:
+def test_a_lock_continues_when_the_reader_of_its_messages_has_exited(run: Run) -> None:
     with Desk(run) as desk:
         reader, unread = os.pipe()
         os.close(reader)
@@ -86,7 +87,7 @@ def test_a_lock_goes_on_when_the_reader_of_its_messages_has_gone(run: Run) -> No
         assert waiter.wait(20) == 7
 
 
-def test_the_loss_is_told_though_the_command_writes_faster_than_it_is_read(run: Run) -> None:
+def test_a_lost_lock_is_reported_although_the_command_writes_faster_than_it_is_read(run: Run) -> None:
     with Desk(run) as desk:
         for way in 'term', 'none':
             holder = desk.start('gavel', 'lock', 'a', '--ttl=2s', f'--on-lost={way}', '--', 'yes')
@@ -97,19 +98,19 @@ def test_the_loss_is_told_though_the_command_writes_faster_than_it_is_read(run: 
                 piece = os.read(holder.stdout.fileno(), 4096)
                 assert piece and time.monotonic() < deadline, way
                 said = said[-20:] + piece
-                time.sleep(0.002)  # The pace of this reader.
+                time.sleep(0.002)  # This makes the reader slow.
             holder.stdout.close()
             assert holder.wait(20) == 122
 
 
-def test_output_that_is_lost_is_told_whatever_the_exit_code(run: Run) -> None:
+def test_lost_output_is_reported_whatever_the_exit_code(run: Run) -> None:
     with Desk(run) as desk:
         (desk.folder / 'asked').write_text('{"if":[{"key":"k","exists":true}],"else":[{"get":{"key":"k"}}]}')
         code, said = desk.run('sh', '-c', 'gavel txn asked >/dev/full')
         assert code == 1 and b'cannot write' in said, said
 
 
-def test_a_value_is_awaited_on_an_input_that_does_not_block(run: Run) -> None:
+def test_put_waits_for_its_value_on_a_non_blocking_input(run: Run) -> None:
     with Desk(run) as desk:
         source, sink = os.pipe2(os.O_NONBLOCK)
         desk.callback(os.close, source)

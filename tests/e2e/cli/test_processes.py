@@ -1,4 +1,4 @@
-"""Nothing of a command runs on after its lock may be another's."""
+"""No process of a command keeps running once its lock may belong to another client."""
 import os
 import signal
 import socket
@@ -15,7 +15,7 @@ from support.run import Run
 
 
 @pytest.mark.smoke
-def test_the_lock_is_kept_for_what_the_command_leaves_behind(run: Run) -> None:
+def test_the_lock_is_held_until_the_background_processes_of_the_command_exit(run: Run) -> None:
     with Desk(run) as desk:
         holder = desk.start('gavel', 'lock', 'a', '--', 'sh', '-c', 'sleep 30 & echo $! >left; exit 7')
         left = desk.pid_in('left')
@@ -27,7 +27,7 @@ def test_the_lock_is_kept_for_what_the_command_leaves_behind(run: Run) -> None:
         assert holder.wait(20) == 0 and lives(desk.pid_in('service'))
 
 
-# Runs a command as the first process of a container would: it adopts the orphans, and buries them or not.
+# This runs a command as PID 1 of a container would: it adopts orphans, and may or may not reap them.
 ADOPTER = """import ctypes, os, sys
 ctypes.CDLL(None).prctl(36, 1, 0, 0, 0)  # PR_SET_CHILD_SUBREAPER
 command = os.spawnvp(os.P_NOWAIT, sys.argv[2], sys.argv[2:])
@@ -36,7 +36,7 @@ while (ended := os.waitpid(-1 if sys.argv[1] == 'buries' else command, 0))[0] !=
 sys.exit(os.waitstatus_to_exitcode(ended[1]))"""
 
 
-def test_the_lock_is_kept_for_a_group_that_forks_and_ends_again_and_again(run: Run) -> None:
+def test_the_lock_is_held_for_a_process_group_that_keeps_forking_and_exiting(run: Run) -> None:
     with Desk(run) as desk:
         (desk.folder / 'hop').write_text('if [ $1 = 0 ]; then touch landed; else sh hop $(($1 - 1)) & fi')
         for way in '', 'buries', 'leaves':
@@ -46,7 +46,7 @@ def test_the_lock_is_kept_for_a_group_that_forks_and_ends_again_and_again(run: R
                 (desk.folder / 'landed').unlink()
 
 
-def test_a_break_ends_a_command_with_a_long_ttl_and_its_own_release_does_not(run: Run) -> None:
+def test_a_break_stops_a_command_with_a_long_ttl_and_its_own_release_does_not(run: Run) -> None:
     with Desk(run) as desk:
         def hold(lock: str, first: str) -> 'subprocess.Popen[bytes]':
             return desk.start('gavel', 'lock', lock, '--ttl=1h', '--', 'sh', '-c',
@@ -64,7 +64,7 @@ def test_a_break_ends_a_command_with_a_long_ttl_and_its_own_release_does_not(run
         assert releaser.wait(20) == 0
 
 
-def test_a_break_is_found_behind_many_events_of_other_locks(run: Run) -> None:
+def test_a_break_is_detected_after_many_events_of_other_locks(run: Run) -> None:
     with Desk(run) as desk:
         holder = desk.start('gavel', 'lock', 'a', '--ttl=1h', '--', 'sh', '-c', 'echo $$ >a; exec sleep 60')
         command = desk.pid_in('a')
@@ -77,7 +77,7 @@ def test_a_break_is_found_behind_many_events_of_other_locks(run: Run) -> None:
         assert holder.wait(20) == 122
 
 
-def test_a_lock_that_was_broken_between_two_keep_alives_is_said_to_be_lost(run: Run) -> None:
+def test_a_lock_that_was_broken_between_two_keep_alives_is_reported_as_lost(run: Run) -> None:
     with Desk(run) as desk:
         lock = ['gavel', 'lock', 'a', '--', 'sh', '-c']
         code, said = desk.run(*lock, 'gavel locks break a --reason=test')
@@ -91,7 +91,7 @@ def test_a_lock_that_was_broken_between_two_keep_alives_is_said_to_be_lost(run: 
         assert code == 122 and b'lock lost' in said, said
 
 
-def test_a_break_is_found_though_the_release_is_not_answered(run: Run) -> None:
+def test_a_break_is_detected_although_the_release_gets_no_response(run: Run) -> None:
     with Desk(run) as desk, socket.create_server(('127.0.0.1', 0)) as silent:
         address = f'127.0.0.1:{silent.getsockname()[1]}'
         code, said = desk.run('gavel', f'--endpoint={address}', f'--endpoint={address}',
@@ -101,21 +101,21 @@ def test_a_break_is_found_though_the_release_is_not_answered(run: Run) -> None:
         assert code == 122, said
 
 
-def test_the_whole_group_ends_in_time_though_gavel_is_killed_or_frozen(run: Run) -> None:
+def test_the_whole_process_group_exits_in_time_although_gavel_is_killed_or_frozen(run: Run) -> None:
     with Desk(run) as desk:
         for number in signal.SIGKILL, signal.SIGSTOP:
             holder = desk.start('setsid', 'gavel', 'lock', 'a', '--ttl=6s', '--',
                                 'sh', '-c', 'trap "" TERM HUP; sleep 60 & echo $! >deaf; wait')
             deaf = desk.pid_in('deaf')
             await_that('the warden stands', lambda: desk.run('pgrep', f'-P{holder.pid}', 'warden')[0] == 0, 9)
-            os.killpg(holder.pid, number)  # As timeout(1) and shells do.
+            os.killpg(holder.pid, number)  # timeout(1) and shells also signal the whole group.
             assert desk.ask('PUT', '/v1/locks/a?ttl=1s&wait=20s').ok
             assert not lives(deaf)
         holder.send_signal(signal.SIGCONT)
         assert holder.wait(20) == 122
 
 
-def test_an_interrupt_that_a_program_sends_is_an_exit_code(run: Run) -> None:
+def test_an_interrupt_that_a_program_sends_becomes_an_exit_code(run: Run) -> None:
     with Desk(run) as desk:
         holder = desk.start('gavel', 'lock', 'a', '--', 'sh', '-c', 'echo $$ >command; exec sleep 60')
         desk.pid_in('command')
@@ -146,7 +146,7 @@ def test_a_hangup_or_term_that_was_ignored_at_the_start_stays_ignored(run: Run) 
         assert watcher.wait(20) == 130
 
 
-def test_an_ignored_term_leaves_the_exit_code_of_a_command_that_has_ended(run: Run) -> None:
+def test_an_ignored_term_preserves_the_exit_code_of_a_command_that_has_exited(run: Run) -> None:
     with Desk(run) as desk:
         holder = desk.start('env', '--ignore-signal=TERM', 'gavel', 'lock', 'a', '--', 'sh', '-c',
                             '(trap "exit" USR1; while :; do sleep 0.1; done) & exit 7')
@@ -174,7 +174,7 @@ def test_files_that_windows_saves_are_read_as_the_same_text(run: Run) -> None:
                 assert (code == 0) == fits
 
 
-def test_a_put_without_any_value_says_that_it_empties_the_key(run: Run) -> None:
+def test_a_put_without_a_value_warns_that_it_stores_an_empty_one(run: Run) -> None:
     with Desk(run) as desk:
         code, said = desk.run('gavel', 'put', 'k')
         assert code == 0 and b'storing an empty value' in said
@@ -190,7 +190,7 @@ def test_the_playground_ignores_the_options_of_a_real_member(run: Run) -> None:
         playground.wait(30)
 
 
-def test_the_playground_leaves_nothing_behind_when_nobody_reads_it(run: Run) -> None:
+def test_the_playground_leaves_no_files_when_its_output_cannot_be_written(run: Run) -> None:
     with Desk(run) as desk:
         unread, written = os.pipe()
         os.close(unread)
@@ -203,9 +203,9 @@ def test_the_playground_leaves_nothing_behind_when_nobody_reads_it(run: Run) -> 
 
 
 @pytest.mark.unsanitized('a sanitizer reserves terabytes of address space')
-def test_a_lock_is_given_back_when_no_thread_can_be_started(run: Run) -> None:
+def test_a_lock_is_released_when_no_thread_can_be_started(run: Run) -> None:
     with Desk(run) as desk:
-        # The stack of each thread takes 1 GB of addresses: the first or the second finds no room.
+        # Each thread's stack takes 1 GB of address space, so the first or the second one fails.
         for kilobytes in 800_000, 1_700_000:
             code, said = desk.run('sh', '-c', f'ulimit -s 1000000; ulimit -v {kilobytes}; '
                                   'exec gavel lock a --ttl=1h -- touch ran')
@@ -214,9 +214,9 @@ def test_a_lock_is_given_back_when_no_thread_can_be_started(run: Run) -> None:
             assert desk.ask('GET', '/v1/sessions').json()['sessions'] == []
 
 
-def test_the_user_is_told_when_no_member_says_whether_the_lock_was_broken(run: Run) -> None:
+def test_the_user_is_warned_when_no_member_reports_whether_the_lock_was_broken(run: Run) -> None:
     with Desk(run) as desk:
-        # A member's other threads go on answering until the one that got the signal has run.
+        # A member's other threads keep responding until the one that got the signal has run.
         freeze = (f'kill -STOP {desk.member.process.pid}; '
                   f'while grep -h ^State: /proc/{desk.member.process.pid}/task/*/status | grep -qv stopped; '
                   'do :; done')
@@ -224,7 +224,7 @@ def test_the_user_is_told_when_no_member_says_whether_the_lock_was_broken(run: R
         assert code == 7 and b'cannot determine whether a was broken' in said, said
 
 
-def test_an_edit_that_is_told_to_end_puts_nothing_though_its_editor_saves(run: Run) -> None:
+def test_a_terminated_edit_writes_nothing_although_its_editor_saves(run: Run) -> None:
     with Desk(run) as desk:
         (desk.folder / 'save').write_text(
             """trap 'echo half >"$1"; exit 0' TERM HUP; echo $$ >editor; while :; do sleep 0.1; done""")

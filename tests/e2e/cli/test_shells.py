@@ -1,4 +1,4 @@
-"""Keys that a user types at real shells."""
+"""gavel handles the keys that a user types in real shells."""
 import signal
 from pathlib import Path
 
@@ -28,7 +28,7 @@ def test_control_c_stops_a_script_and_frees_the_lock(run: Run) -> None:
                 await_that('the locks are free', lambda: not desk.is_held('a') and not desk.is_held('b'), 9)
 
 
-def test_control_c_ends_what_the_command_left_behind(run: Run) -> None:
+def test_control_c_stops_the_background_processes_of_the_command(run: Run) -> None:
     with Desk(run) as desk:
         terminal = Terminal(desk, 'gavel', 'lock', 'a', '--', 'sh', '-c', 'sleep 60 & echo $! >left')
         left = desk.pid_in('left')
@@ -38,14 +38,14 @@ def test_control_c_ends_what_the_command_left_behind(run: Run) -> None:
         assert not lives(left) and not desk.is_held('a')
 
 
-def test_an_interrupt_that_nobody_typed_stops_no_script(run: Run) -> None:
+def test_an_interrupt_that_was_not_typed_stops_no_script(run: Run) -> None:
     with Desk(run) as desk:
         for whom in '$$', '0':
             script = f"gavel lock a -- sh -c 'kill -INT {whom}'; echo got $?"
             Terminal(desk, 'bash', '-c', script).expect('got 130')
 
 
-def test_what_the_command_leaves_stopped_does_not_keep_the_lock(run: Run) -> None:
+def test_a_stopped_background_process_does_not_keep_the_lock(run: Run) -> None:
     with Desk(run) as desk:
         command = 'sleep 60 & kill -STOP $!; until grep -q "(stopped)" /proc/$!/status; do :; done'
         assert Terminal(desk, 'gavel', 'lock', 'a', '--', 'sh', '-c', command).process.wait(20) == 0
@@ -73,7 +73,7 @@ def test_a_stopped_script_stays_stopped_when_its_lock_passes_on(run: Run) -> Non
         terminal.expect('got 122')
 
 
-def test_the_command_of_a_watch_may_ask_at_the_terminal(run: Run) -> None:
+def test_the_command_of_a_watch_can_read_from_the_terminal(run: Run) -> None:
     with Desk(run) as desk:
         assert desk.ask('PUT', '/v1/config/k1', b'v').ok and desk.ask('PUT', '/v1/config/k2', b'v').ok
         terminal = Terminal(desk, 'gavel', 'watch', 'k', '--snapshot', '--count=2', '--exec',
@@ -84,7 +84,7 @@ def test_the_command_of_a_watch_may_ask_at_the_terminal(run: Run) -> None:
         assert terminal.process.wait(20) == 0
 
 
-def test_a_command_under_both_watch_and_lock_may_ask_at_the_terminal(run: Run) -> None:
+def test_a_command_under_both_watch_and_lock_can_read_from_the_terminal(run: Run) -> None:
     with Desk(run) as desk:
         assert desk.ask('PUT', '/v1/config/k', b'v').ok
         (desk.folder / 'ask').write_text('echo asks; read word </dev/tty; echo "got $word"')
@@ -112,12 +112,12 @@ def test_a_lock_that_a_script_starts_in_the_background_leaves_it_the_terminal(ru
             terminal.expect(f'got {word}')
 
 
-def test_the_editor_of_a_script_goes_on_after_bg_and_fg(run: Run) -> None:
+def test_the_editor_of_a_script_resumes_after_bg_and_fg(run: Run) -> None:
     edit_with_bg_and_fg(run, 'read word')
 
 
 def test_an_editor_that_stops_alone_after_bg_stops_the_job(run: Run) -> None:
-    """So it stands when its read was quicker than the CONT for the rest of its group."""
+    """This happens when the editor's read is faster than the SIGCONT for the rest of its group."""
     edit_with_bg_and_fg(run, 'until read word; do :; done', "trap 'trap - CONT; kill -TTIN $$' CONT")
 
 
@@ -132,14 +132,14 @@ def edit_with_bg_and_fg(run: Run, reading: str, first: str = ':') -> None:
         for keys in '\x1a', 'bg\n':
             terminal.type(keys)
             terminal.expect('Stopped')
-            # Until it has had its turn on a processor, its read could take the next keys.
+            # Until the editor has been scheduled, its read could consume the next keys.
             await_that('the editor is stopped', lambda: '(stopped)' in status.read_text(), 9)
         terminal.type('fg\nyes\n')
         terminal.expect('got yes')
         terminal.expect('ended 0')
 
 
-def test_top_gives_the_screen_back_while_it_is_stopped(run: Run) -> None:
+def test_top_restores_the_screen_while_it_is_stopped(run: Run) -> None:
     with Desk(run) as desk:
         terminal = Terminal(desk, 'bash', '--norc', '-i')
         terminal.type('gavel top\n')

@@ -1,4 +1,4 @@
-"""Slow lines, long lists, and servers that are not Gavel."""
+"""gavel copes with slow links, long lists, and servers that are not Gavel."""
 import json
 import os
 import re
@@ -33,9 +33,9 @@ def serve(desk: Desk) -> str:
     return f'--endpoint=127.0.0.1:{server.server_port}'
 
 
-def test_a_slow_transfer_goes_on_while_it_makes_progress(run: Run) -> None:
+def test_a_slow_transfer_continues_while_it_makes_progress(run: Run) -> None:
     with Desk(run) as desk:
-        # A mebibyte takes eight seconds. An attempt of gavel has five.
+        # A mebibyte takes eight seconds, and one attempt of gavel times out after five.
         endpoint = f'--endpoint=127.0.0.1:{desk.enter_context(Proxy(desk.port, 1 << 17)).port}'
         (desk.folder / 'value').write_bytes(MEBIBYTE)
         assert desk.ask('PUT', '/v1/config/read', MEBIBYTE).ok
@@ -44,7 +44,7 @@ def test_a_slow_transfer_goes_on_while_it_makes_progress(run: Run) -> None:
         assert writer.wait(30) == 0 and desk.ask('GET', '/v1/config/written').body == MEBIBYTE
 
 
-def test_a_transfer_that_stalls_goes_on_at_the_next_endpoint(run: Run) -> None:
+def test_a_transfer_that_stalls_continues_at_the_next_endpoint(run: Run) -> None:
     with Desk(run) as desk:
         line = desk.enter_context(Proxy(desk.port, 1 << 17))
         assert desk.ask('PUT', '/v1/config/k', MEBIBYTE).ok
@@ -55,7 +55,7 @@ def test_a_transfer_that_stalls_goes_on_at_the_next_endpoint(run: Run) -> None:
         assert reader.communicate(timeout=60)[0] == MEBIBYTE and reader.returncode == 0
 
 
-def test_a_waiter_hears_of_its_grant_from_a_slow_member_when_its_own_fell_silent(run: Run) -> None:
+def test_a_waiter_gets_its_grant_from_a_slow_member_when_its_own_stops_responding(run: Run) -> None:
     with Desk(run) as desk:
         line, slow = (desk.enter_context(Proxy(desk.port, rate)) for rate in (1 << 30, 600))
         assert desk.ask('PUT', '/v1/locks/a?ttl=1h').ok
@@ -68,7 +68,7 @@ def test_a_waiter_hears_of_its_grant_from_a_slow_member_when_its_own_fell_silent
         assert waiter.wait(40) == 7
 
 
-def test_a_waiter_with_a_timeout_stays_with_a_member_that_answers(run: Run) -> None:
+def test_a_waiter_with_a_timeout_stays_with_a_member_that_responds(run: Run) -> None:
     with Desk(run) as desk:
         other = desk.enter_context(Proxy(desk.port, 1 << 30))
         assert desk.ask('PUT', '/v1/locks/a?ttl=5s').ok
@@ -77,7 +77,7 @@ def test_a_waiter_with_a_timeout_stays_with_a_member_that_answers(run: Run) -> N
         assert code == 0 and other.passed_bytes == 0, said
 
 
-def test_a_waiter_with_a_timeout_does_not_leave_a_slow_member_for_a_silent_one(run: Run) -> None:
+def test_a_waiter_with_a_timeout_does_not_leave_a_slow_member_for_an_unresponsive_one(run: Run) -> None:
     with Desk(run) as desk, socket.create_server(('127.0.0.1', 0)) as silent:
         slow = desk.enter_context(Proxy(desk.port, 1_000))
         assert desk.ask('PUT', '/v1/locks/a?ttl=8s').ok
@@ -86,14 +86,14 @@ def test_a_waiter_with_a_timeout_does_not_leave_a_slow_member_for_a_silent_one(r
         assert code == 0, said
 
 
-def test_a_value_that_is_far_too_large_is_refused_as_such(run: Run) -> None:
+def test_a_value_that_is_far_too_large_is_rejected_as_too_large(run: Run) -> None:
     with Desk(run) as desk:
         (desk.folder / 'value').write_bytes(15 * MEBIBYTE)
         code, said = desk.run('gavel', 'put', 'k', '--file=value')
         assert code == 125 and b'body-too-large' in said, said
 
 
-def test_another_web_server_does_not_pass_for_a_member(run: Run) -> None:
+def test_another_web_server_is_not_mistaken_for_a_member(run: Run) -> None:
     with Desk(run) as desk:
         endpoint = serve(desk)
         for command in 'get', 'watch':
@@ -103,7 +103,7 @@ def test_another_web_server_does_not_pass_for_a_member(run: Run) -> None:
         assert desk.run('gavel', endpoint, f'--endpoint=127.0.0.1:{desk.port}', 'get', 'k') == (0, b'v')
 
 
-def test_a_list_of_several_pages_is_printed_whole_and_completed_no_further_than_it_agrees(run: Run) -> None:
+def test_a_list_of_several_pages_is_printed_in_full_and_completed_to_its_common_prefix(run: Run) -> None:
     with Desk(run) as desk:
         keys = [f'k{number:04}' for number in range(1_100)]
         for first in range(0, len(keys), 100):
@@ -117,7 +117,7 @@ def test_a_list_of_several_pages_is_printed_whole_and_completed_no_further_than_
         assert os.path.commonprefix(offered) == b'k'
 
 
-def test_a_write_whose_answer_was_lost_is_not_said_to_be_undone(run: Run) -> None:
+def test_a_write_whose_response_was_lost_is_reported_as_possibly_applied(run: Run) -> None:
     with Desk(run) as desk:
         with socket.create_server(('127.0.0.1', 0)) as server:
             server.settimeout(20)
@@ -129,7 +129,7 @@ def test_a_write_whose_answer_was_lost_is_not_said_to_be_undone(run: Run) -> Non
         assert b'may have been applied' not in desk.run(*put)[1]
 
 
-def test_a_backup_waits_for_its_turn(run: Run) -> None:
+def test_a_backup_waits_while_other_backups_are_in_progress(run: Run) -> None:
     with Desk(run) as desk:
         for number in range(8):
             assert desk.ask('PUT', f'/v1/config/k{number}', MEBIBYTE).ok
@@ -160,13 +160,13 @@ def test_a_watch_prints_json_in_the_order_in_which_it_was_written(run: Run) -> N
         assert written.encode() in desk.run('gavel', '-o', 'jsonl', *watch)[1]
 
 
-def test_a_watch_gives_up_on_a_dead_endpoint_that_is_named_twice(run: Run) -> None:
+def test_a_watch_gives_up_on_a_dead_endpoint_that_is_listed_twice(run: Run) -> None:
     with Desk(run) as desk:
         dead = f'--endpoint=127.0.0.1:{free_ports(1)[0]}'
         assert desk.run('gavel', dead, dead, 'watch', 'k')[0] == 125
 
 
-def test_how_an_editor_saves_a_text_is_no_change(run: Run) -> None:
+def test_the_encoding_and_line_ending_that_an_editor_adds_are_not_a_change(run: Run) -> None:
     with Desk(run) as desk:
         for value, saved in [('abc', b'abc\r\n'), ('', b'\n'), ('', b'\r\n'), ('ä', 'ä\r\n'.encode('utf-16')),
                              ('{}', b'\xef\xbb\xbf{}\n')]:

@@ -1,1 +1,1 @@
-"""The client libraries for Python, JavaScript and Go."""
+"""These tests cover the client libraries for Python, JavaScript and Go."""

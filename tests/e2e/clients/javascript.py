@@ -1,4 +1,4 @@
-"""What the tests of the JavaScript client in Node.js and in a browser share."""
+"""The tests of the JavaScript client in Node.js and in a browser share these helpers."""
 import contextlib
 from collections.abc import Iterator
 

@@ -1,28 +1,29 @@
-"""A program that uses a client library as the test tells it. Each language has one in puppets/.
+"""Controls a driver: a program that calls a client library on command. Each language has one in drivers/.
 
-It reads orders from its standard input and writes events, one JSON object a line. Each has the `id` of the
-order that began the matter. Orders with different ids run side by side. Times are seconds, and values base64.
-An `error` is "lost", "timeout", "cancelled", "conflict", "unavailable", "own", else the cluster's code.
+A driver reads orders from its standard input and writes events, one JSON object per line. An event has the
+`id` of the order that caused it. Orders with different ids run concurrently. Times are in seconds, and values
+are in base64. An `error` is "lost", "timeout", "cancelled", "conflict", "unavailable", "own", or else the
+cluster's error code.
 
 order `do`                                              events `event`
 hold: names, ttl?, timeout?, shared?, limit?,           held: token, session. lost, as soon as the library
-  hold_at_most?, on_lost?, session?, lead? (a text),      tells. ended: error?, message?
+  hold_at_most?, on_lost?, session?, lead? (a text),      reports it. ended: error?, message?
   lock_delay?
-  The block stays, also after a loss, for these:
+  The block stays open for these, even after a loss:
   check, confirm, guarded (puts the key `guarded`)      done: error?
   leave, fail (with an error of its own)                ended
 cancel: the hold or watch of that id                    ended
 session: ttl. A hold names it by this id                done: session
-churn: name, ttl. Takes and releases it for ever        believes: token, at (seconds since 1970, read before
+churn: name, ttl. Takes and releases it forever         believes: token, at (seconds since 1970, read before
                                                           a check that passed); three in each hold
-sleep: seconds, by which the handed-in clock jumps      done
-block: seconds in which the main loop does not turn     done
+sleep: seconds, by which the injected clock jumps       done
+block: seconds for which the main loop is blocked       done
 get: key                                                done: entry? {key, value, content_type, revision}
 put: key, value, content_type?, if_revision?, session?  done: revision or error
 delete: key, if_revision?                               done: existed or error
 entries: prefix                                         done: entries
 swap: key, old, new. A transaction: if the value is     done: succeeded, entry (of a get in either branch,
-  old, put new                                            behind the put)
+  old, put new                                            after the put)
 watch: prefix, since?                                   reset: reason. revision: number, position?, changes
                                                           [{key, value?}]
 """
@@ -73,7 +74,8 @@ class Puppet:
         self.process = subprocess.Popen(
             command_of(language), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
             env={**os.environ, **PYTHON, 'GAVEL_ENDPOINTS': endpoints, **(environment or {})})
-        self.events: list[dict[str, Any]] = []  # That nobody has taken. `heard` is when each came.
+        # These events have not been taken yet. `heard` is the time at which each arrived.
+        self.events: list[dict[str, Any]] = []
         threading.Thread(target=self._listen, daemon=True).start()
 
     def __enter__(self) -> 'Puppet':
@@ -116,13 +118,13 @@ class Puppet:
         return self.take('held', id)
 
     def end(self, do: str = 'leave', id: str = 'a') -> object:
-        """Gives the error."""
+        """Ends a hold or a watch, and returns its error."""
         self.tell(do, id)
         return self.take('ended', id).get('error')
 
 
 class Stage:
-    """Three members, and puppets of one language."""
+    """Holds a cluster, and starts drivers of one language for it."""
 
     def __init__(self, cluster: Cluster, language: str, stack: contextlib.ExitStack) -> None:
         self.cluster, self.language, self._stack = cluster, language, stack
@@ -131,7 +133,7 @@ class Stage:
         return self._stack.enter_context(Puppet(self.cluster, self.language, environment))
 
     def ask(self, method: str, target: str, body: bytes = b'') -> Any:
-        """At the last member, which no test stops."""
+        """Sends a request to the last member, which no test stops."""
         answer = self.cluster.members[-1].ask(method, target, body)
         assert answer.ok, answer
         return answer.json() if answer.body else None
@@ -149,14 +151,14 @@ class Stage:
 
 @contextlib.contextmanager
 def stage_for(run: Run, language: str, level: int | None = None) -> Iterator[Stage]:
-    """With `level`, the members run the program of that format level."""
+    """With `level`, the members run the binary of that format level."""
     with Cluster(run, level=level) as cluster, contextlib.ExitStack() as stack:
         cluster.start()
         yield Stage(cluster, language, stack)
 
 
 def in_each_language(test: Callable[[Stage], None], level: int | None = None) -> Callable[[Run], None]:
-    """Side by side, for these tests mostly wait."""
+    """Runs the test for all languages in parallel, because these tests mostly wait."""
     def one(run: Run, language: str) -> None:
         try:
             with stage_for(run, language, level) as stage:

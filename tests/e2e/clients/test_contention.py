@@ -1,4 +1,4 @@
-"""Guarantee 1: clients of all languages want one lock, while they and the members fail."""
+"""This tests guarantee 1: clients in all languages compete for one lock, while they and the members fail."""
 import contextlib
 import signal
 import time

@@ -38,7 +38,7 @@ def expect_example_done(stage: Stage, said: str) -> None:
 
 
 def repository_in(stage: Stage) -> Path:
-    """The checkout itself may be an archive, or have changes."""
+    """Creates a repository of the clients, because the checkout may be an archive or have changes."""
     repository = stage.cluster.folder / 'gavel.git'
     shutil.copytree(ROOT / 'clients', repository / 'clients')
     for words in (['init', '-b', 'main'], ['add', '.'], ['commit', '-m', 'clients']):
@@ -46,7 +46,7 @@ def repository_in(stage: Stage) -> Path:
     return repository
 
 
-def test_python_and_javascript_come_from_their_packages_and_python_from_git(run: Run) -> None:
+def test_python_and_javascript_install_from_their_packages_and_python_from_git(run: Run) -> None:
     with stage_for(run, 'python') as stage:
         folder = stage.cluster.folder
         made = does(stage, folder, ROOT / 'scripts/package-clients', folder / 'made').split()
@@ -63,7 +63,7 @@ def test_python_and_javascript_come_from_their_packages_and_python_from_git(run:
         expect_example_done(stage, does(stage, folder / 'npm', 'node', 'main.mjs'))
 
 
-def test_go_comes_from_git(run: Run) -> None:
+def test_go_installs_from_git(run: Run) -> None:
     with stage_for(run, 'go') as stage:
         folder = stage.cluster.folder / 'program'
         go = {**GO, 'GOPATH': str(stage.cluster.folder / 'path'), 'GOFLAGS': '-buildvcs=false -modcacherw',

@@ -1,4 +1,4 @@
-"""What only JavaScript has: a process that ends when nothing is left to do, types, and pages."""
+"""These tests cover what is specific to JavaScript: a process that exits when it is idle, and types."""
 import json
 import os
 import shutil
@@ -20,14 +20,14 @@ TOOLS = ROOT / 'tests/lint/node_modules'
 
 
 def in_node(stage: Stage, program: str) -> subprocess.CompletedProcess[str]:
-    """Within the package, where its name leads to itself."""
+    """Runs the program inside the package, where the package's name resolves to itself."""
     start = f'import {{Gavel}} from "gavel-client"; const gavel = new Gavel(); {BLOCK}'
     return subprocess.run(
         ['node', '--input-type=module', '-e', start + program], cwd=PACKAGE, text=True, capture_output=True,
         timeout=30, env={**os.environ, 'GAVEL_ENDPOINTS': f'127.0.0.1:{stage.cluster.members[0].port}'})
 
 
-def test_node_stays_for_a_wait_but_not_for_a_lock_or_a_session(run: Run) -> None:
+def test_node_keeps_running_for_a_wait_but_not_for_a_lock_or_a_session(run: Run) -> None:
     with one_member(run) as stage:
         stage.ask('PUT', '/v1/locks/deploy?ttl=2s')
         ran = in_node(stage, '''
@@ -39,7 +39,7 @@ def test_node_stays_for_a_wait_but_not_for_a_lock_or_a_session(run: Run) -> None
         assert stage.lock()['held']
 
 
-def test_node_stays_for_a_block_that_waits_for_its_loss(run: Run) -> None:
+def test_node_keeps_running_for_a_block_that_waits_for_the_loss_of_its_lock(run: Run) -> None:
     with one_member(run) as stage:
         ran = in_node(stage, '''
             const {once} = await import('node:events');
@@ -48,7 +48,7 @@ def test_node_stays_for_a_block_that_waits_for_its_loss(run: Run) -> None:
         assert (ran.returncode, ran.stdout) == (0, 'LockLost\n'), ran
 
 
-def test_a_thread_pool_that_is_full_loses_no_lock_at_a_host_name(run: Run) -> None:
+def test_a_full_thread_pool_loses_no_lock_when_the_endpoint_is_a_host_name(run: Run) -> None:
     with one_member(run) as stage, tempfile.TemporaryDirectory() as folder:
         os.mkfifo(f'{folder}/pipe')
         ran = in_node(stage, f'''
@@ -97,7 +97,7 @@ def test_a_loss_stops_the_work_or_else_the_process(run: Run) -> None:
         assert not stage.lock('a')['held'] and stage.lock('b')['held']
 
 
-def test_a_mistake_in_a_call_is_refused_before_anything_is_sent(run: Run) -> None:
+def test_an_invalid_call_is_rejected_before_anything_is_sent(run: Run) -> None:
     with one_member(run) as stage:
         ran = in_node(stage, '''
             const calls = [gavel.put('a', '', {if_revision: 3}), gavel.put('a', undefined),
@@ -110,9 +110,9 @@ def test_a_mistake_in_a_call_is_refused_before_anything_is_sent(run: Run) -> Non
         assert not stage.sessions() and not stage.ask('GET', '/v1/config?prefix=')['items']
 
 
-def test_the_declarations_serve_a_typical_program_and_agree_with_the_code() -> None:
+def test_the_declarations_compile_a_typical_program_and_match_the_code() -> None:
     with tempfile.TemporaryDirectory() as folder:
-        # tsc reads no JavaScript in node_modules, so the code is there twice.
+        # tsc reads no JavaScript in node_modules, so the package is copied twice.
         for place in ('node_modules/gavel-client', 'client'):
             shutil.copytree(PACKAGE, Path(folder, place))
         shutil.copy(Path(__file__).with_name('typical.mts'), Path(folder, 'typical.mts'))

@@ -1,4 +1,4 @@
-"""Keys, transactions and watches, and the ways to a member."""
+"""These tests cover keys, transactions, watches, and the ways to connect to a member."""
 import base64
 import itertools
 import json
@@ -25,7 +25,7 @@ def b64(value: bytes) -> str:
 
 
 def key_of(request: bytes) -> tuple[bytes, int, int, bytes]:
-    """The client id, sequence number, revision and nonce of a write."""
+    """Returns the client id, sequence number, revision and nonce of a write."""
     key = re.search(rb'\r\n(?i:idempotency-key): gavel-seq\.([\w-]{16,64})\.(\d+)\.(\d+)\.([\w-]{11,32})\r\n',
                     request)
     assert key, request
@@ -42,7 +42,7 @@ def snapshot_of(puppet: Puppet, id: str) -> tuple[dict[str, str], Any]:
 
 
 @in_each_language
-def test_values_survive_byte_for_byte_on_every_way(stage: Stage) -> None:
+def test_values_are_preserved_byte_for_byte_by_every_operation(stage: Stage) -> None:
     puppet, key = stage.puppet(), 'app/ü ?#%+&'
     puppet.tell('watch', 'w', prefix='app/ü ?')
     assert puppet.take('reset', 'w')['reason'] == 'start' and snapshot_of(puppet, 'w')[0] == {}
@@ -57,7 +57,7 @@ def test_values_survive_byte_for_byte_on_every_way(stage: Stage) -> None:
 
 
 @in_each_language
-def test_a_write_whose_answer_is_lost_is_done_once_and_says_so(stage: Stage) -> None:
+def test_a_write_whose_response_is_lost_is_executed_once_and_returns_its_result(stage: Stage) -> None:
     puppet, numbers = stage.puppet(), itertools.count()
     puppet.faults.choose = lambda _: Fault.NONE if next(numbers) % 2 else Fault.LOSE_RESPONSE
     first = puppet.ask('put', key='k', value=b64(b'1'), if_revision=0)['revision']
@@ -109,7 +109,7 @@ def test_a_write_with_an_expired_key_is_sent_again_only_if_it_was_not_executed(s
     assert 'outcome-unknown' in puppet.ask('put', key='k', value='')['message']
     assert 'error' not in puppet.ask('put', key='next', value='') and key_of(sent[1])[2] == revision - 1
 
-    # The machine sleeps for more than half of the retained time before the client hears of the rejection.
+    # The machine sleeps for more than half of the retained time before the client gets the rejection.
     def reject_after_a_sleep(request: bytes) -> Rejection:
         sent.append(request)
         puppet.ask('sleep', 'clock', seconds=51)
@@ -166,7 +166,7 @@ def test_a_write_whose_key_is_reused_after_a_lost_response_is_not_sent_again(sta
 
 
 @in_each_language
-def test_a_watch_gives_whole_revisions_once_through_outages_and_resets(stage: Stage) -> None:
+def test_a_watch_delivers_complete_revisions_once_through_outages_and_resets(stage: Stage) -> None:
     def put_all(keys: list[str]) -> int:
         then = [{'put': {'key': key, 'value': 'v'}} for key in keys]
         return int(stage.ask('POST', '/v1/transactions', json.dumps({'then': then}).encode())['revision'])
@@ -192,7 +192,7 @@ def test_a_watch_gives_whole_revisions_once_through_outages_and_resets(stage: St
     stage.ask('DELETE', '/v1/config/app/a')
     assert puppet.take('revision', 'w')['changes'] == [{'key': 'app/a'}]
 
-    for _ in range(17):  # The history has room for 16 MiB.
+    for _ in range(17):  # The history retains 16 MiB.
         stage.ask('PUT', '/v1/config/large', bytes(1 << 20))
     for since, reason in ((position, 'compacted'), (f'{revisions[0]}.00000001', 'other-cluster')):
         puppet.tell('watch', reason, prefix='app/b', since=since)
@@ -201,7 +201,7 @@ def test_a_watch_gives_whole_revisions_once_through_outages_and_resets(stage: St
 
 
 @in_each_language
-def test_a_watch_leaves_a_member_that_is_cut_off(stage: Stage) -> None:
+def test_a_watch_leaves_a_member_that_is_partitioned(stage: Stage) -> None:
     cluster, puppet = stage.cluster, stage.puppet()
     first, certs = cluster.members[0], cluster.folder / 'certs'
     position = stage.ask('GET', '/v1/watch?prefix=&wait=0s')['position']
@@ -209,7 +209,7 @@ def test_a_watch_leaves_a_member_that_is_cut_off(stage: Stage) -> None:
         subprocess.run([cluster.run.programs / 'gavel', 'cert', *words], check=True, cwd=cluster.folder,
                        capture_output=True)
     first.stop()
-    # The others have no certificates.
+    # The other members have no certificates, so this isolates the first.
     first.options += [f'--peer-cert={certs}/members/n1.crt', f'--peer-key={certs}/members/n1.key',
                       f'--peer-ca={certs}/member-ca.crt']
     first.start()
@@ -220,7 +220,7 @@ def test_a_watch_leaves_a_member_that_is_cut_off(stage: Stage) -> None:
 
 
 @in_each_language
-def test_a_client_comes_by_tls_with_a_token_or_by_the_socket(stage: Stage) -> None:
+def test_a_client_connects_over_tls_with_a_token_or_over_the_unix_socket(stage: Stage) -> None:
     cluster = stage.cluster
     first, certs = cluster.members[0], cluster.folder / 'certs'
     at_socket = f'unix:{cluster.folder}/socket'

@@ -1,4 +1,7 @@
-"""What a holder may believe, and how its hold ends. The numbers are those of docs/clients.md."""
+"""These tests cover what a holder may assume, and how a hold ends.
+
+The numbers in their names refer to the guarantees in docs/clients.md.
+"""
 import contextlib
 import signal
 import time
@@ -15,16 +18,16 @@ TTL = 4
 
 
 @in_each_language
-def test_2_and_3_a_holder_that_is_cut_off_hears_of_its_loss_in_time_and_for_good(stage: Stage) -> None:
+def test_2_and_3_a_partitioned_holder_learns_of_its_loss_in_time_and_the_loss_is_final(stage: Stage) -> None:
     puppet = stage.puppet()
     began = time.monotonic()
     puppet.faults.choose = lambda request: Fault.HANG if b'/keepalive' in request else Fault.NONE
     held = puppet.hold(ttl=TTL)
     lost = puppet.take('lost')['heard']
-    # The lease began between these two.
+    # The lease began between these two times.
     assert began + TTL * 3 / 4 <= lost <= held['heard'] + TTL * 3 / 4 + 0.3, lost - held['heard']
 
-    # The cluster got the keep-alives, so the session lives. Their answers come again.
+    # The cluster received the keep-alives, so the session is alive. Their responses now arrive again.
     puppet.faults.choose = lambda _: Fault.NONE
     time.sleep(TTL * 5 / 4)
     assert stage.lock()['holders'][0]['token'] == held['token'], 'keep-alives go on until the block ends'
@@ -42,11 +45,11 @@ def test_1_the_first_check_after_a_sleep_fails(stage: Stage) -> None:
 
     puppet.hold('other', 'b', ttl=60)
     puppet.ask('sleep', 'clock', seconds=46)
-    puppet.take('lost', 'b', 2)  # Nobody checks, and no timer is due.
+    puppet.take('lost', 'b', 2)  # The loss is reported although nothing checks the lock and no timer is due.
 
 
 @in_each_language
-def test_1_no_lock_is_handed_out_on_an_old_lease(stage: Stage) -> None:
+def test_1_no_lock_is_returned_on_a_stale_lease(stage: Stage) -> None:
     token = stage.ask('PUT', '/v1/locks/deploy?ttl=5m')['token']
     puppet = stage.puppet()
     puppet.faults.choose = lambda request: Fault.LOSE_RESPONSE if b'/keepalive' in request else Fault.NONE
@@ -81,7 +84,7 @@ def test_a_lock_outlives_dead_and_frozen_members_and_a_blocked_loop(stage: Stage
 
 
 @in_each_language
-def test_7_a_late_release_leaves_the_next_hold_alone(stage: Stage) -> None:
+def test_7_a_late_release_does_not_affect_the_next_hold(stage: Stage) -> None:
     puppet = stage.puppet()
     puppet.ask('session', 'shared', ttl=60)
     ways: list[dict[str, object]] = [{'ttl': 60}, {'session': 'shared'}]
@@ -97,7 +100,7 @@ def test_7_a_late_release_leaves_the_next_hold_alone(stage: Stage) -> None:
         assert stage.lock()['holders'][0]['token'] == token
         assert puppet.end() is None
 
-    # No release gets through, so the session still has the lock when it asks again.
+    # No release arrives, so the session still holds the lock when it acquires it again.
     old = puppet.hold(session='shared')['token']
     puppet.faults.inject(Fault.DELAY_REQUEST, b'DELETE')
     assert puppet.end() is None
@@ -108,7 +111,7 @@ def test_7_a_late_release_leaves_the_next_hold_alone(stage: Stage) -> None:
 
 
 @in_each_language
-def test_7_a_late_keep_alive_brings_no_token_back_that_is_being_released(stage: Stage) -> None:
+def test_7_a_late_keep_alive_does_not_revive_a_token_that_is_being_released(stage: Stage) -> None:
     puppet = stage.puppet()
     puppet.ask('session', 'shared', ttl=24)
     first = puppet.hold(session='shared')['token']
@@ -124,21 +127,22 @@ def test_7_a_late_keep_alive_brings_no_token_back_that_is_being_released(stage: 
     puppet.faults.choose = choose
     assert puppet.end() is None
     puppet.faults.release_responses.set()
-    with contextlib.suppress(AssertionError):  # A client need not take the first for a stray.
+    # A client is not required to treat the first token as a stray lock.
+    with contextlib.suppress(AssertionError):
         await_that('it has heard', lambda: any(f'token={first} '.encode() in each for each in asked), 1)
     puppet.faults.choose = lambda _: Fault.NONE
     assert puppet.hold(session='shared')['token'] > second
 
 
 @in_each_language
-def test_8_a_release_gets_through_a_slow_line(stage: Stage) -> None:
+def test_8_a_release_succeeds_over_a_slow_link(stage: Stage) -> None:
     puppet = stage.puppet()
     puppet.ask('session', 'shared', ttl=15)
     puppet.hold(session='shared')
     sent: list[bytes] = []
 
     def choose(request: bytes) -> Fault:
-        time.sleep(1)  # The line.
+        time.sleep(1)  # This simulates the slow link.
         sent.append(request)
         return Fault.NONE
 
@@ -162,7 +166,7 @@ def test_8_a_member_that_has_died_hides_no_loss(stage: Stage) -> None:
 
 
 @in_each_language
-def test_8_the_error_of_the_block_comes_before_the_loss_and_the_failed_release(stage: Stage) -> None:
+def test_8_the_error_of_the_block_takes_precedence_over_a_loss_and_a_failed_release(stage: Stage) -> None:
     puppet = stage.puppet()
     for name in 'ab':
         puppet.hold(name, name, ttl=TTL)
@@ -170,7 +174,7 @@ def test_8_the_error_of_the_block_comes_before_the_loss_and_the_failed_release(s
     puppet.hold('c', 'c', ttl=60)
     puppet.faults.is_cut = True
     began = time.monotonic()
-    patience = max(2, 15 * (began - asked))  # Three attempts of five round trips.
+    patience = max(2, 15 * (began - asked))  # The client makes three attempts of five round trips each.
     assert puppet.end('leave', 'c') is None and time.monotonic() - began < patience + 1.5
     for name, order, error in (('a', 'fail', 'own'), ('b', 'leave', 'lost')):
         puppet.take('lost', name)
@@ -178,7 +182,7 @@ def test_8_the_error_of_the_block_comes_before_the_loss_and_the_failed_release(s
 
 
 @in_each_language
-def test_10_a_lock_that_an_operator_took_is_lost_and_fenced_off(stage: Stage) -> None:
+def test_10_a_lock_that_an_operator_broke_is_lost_and_fenced_off(stage: Stage) -> None:
     puppet = stage.puppet()
     for order in ('guarded', 'confirm', 'leave'):
         token = puppet.hold(ttl=30)['token']
@@ -188,7 +192,7 @@ def test_10_a_lock_that_an_operator_took_is_lost_and_fenced_off(stage: Stage) ->
         assert order == 'leave' or puppet.ask(order)['error'] == puppet.ask('check')['error'] == 'lost'
         assert puppet.end() == 'lost' and not stage.ask('GET', '/v1/config?prefix=')['items']
 
-    # The session lives on with the other lock.
+    # The session stays alive, because it holds the other lock.
     puppet.tell('hold', 'both', names=['one', 'two'], ttl=30)
     puppet.take('held', 'both')
     stage.ask('DELETE', '/v1/locks/one?force=true&reason=test')
@@ -200,7 +204,7 @@ def test_10_a_lock_that_an_operator_took_is_lost_and_fenced_off(stage: Stage) ->
 
 
 @in_each_language
-def test_1_an_operator_who_asks_first_gets_the_lock_when_the_block_has_ended(stage: Stage) -> None:
+def test_1_a_break_with_ask_first_frees_the_lock_when_the_block_has_ended(stage: Stage) -> None:
     puppet = stage.puppet()
     puppet.hold(ttl=9)
     stage.ask('DELETE', '/v1/locks/deploy?force=true&ask_first=true&reason=test')
@@ -210,7 +214,7 @@ def test_1_an_operator_who_asks_first_gets_the_lock_when_the_block_has_ended(sta
 
 
 @in_each_language
-def test_a_program_that_hangs_loses_its_lock_or_its_life(stage: Stage) -> None:
+def test_a_program_that_hangs_loses_its_lock_or_exits(stage: Stage) -> None:
     puppet = stage.puppet()
     held = puppet.hold(ttl=TTL, hold_at_most=1)
     assert 0.7 < puppet.take('lost')['heard'] - held['heard'] < 1.5
@@ -226,7 +230,7 @@ def test_a_program_that_hangs_loses_its_lock_or_its_life(stage: Stage) -> None:
 
 
 @in_each_language
-def test_a_shared_session_refuses_a_name_twice_and_keeps_no_stray_lock(stage: Stage) -> None:
+def test_a_shared_session_rejects_a_name_that_it_holds_and_keeps_no_stray_lock(stage: Stage) -> None:
     puppet = stage.puppet()
     session = puppet.ask('session', 'shared', ttl=TTL)['session']
     assert puppet.hold(session='shared')['session'] == session
@@ -236,7 +240,7 @@ def test_a_shared_session_refuses_a_name_twice_and_keeps_no_stray_lock(stage: St
     puppet.take('held', 'c')
     assert puppet.end('leave', 'c') is None and 'error' not in puppet.ask('check')
 
-    # As an acquire would that arrives after it was given up.
+    # This acts like an acquire that arrives after the client has abandoned it.
     stage.ask('PUT', '/v1/locks/stray', f'{{"session":"{session}"}}'.encode())
     await_that('it is released', lambda: not stage.lock('stray')['held'], 2 * TTL)
     assert stage.lock()['held']

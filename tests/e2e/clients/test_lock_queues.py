@@ -1,4 +1,7 @@
-"""The way to a lock, and out of its queue. The numbers are those of docs/clients.md."""
+"""These tests cover how a client acquires a lock, and how it leaves the queue.
+
+The numbers in their names refer to the guarantees in docs/clients.md.
+"""
 import base64
 import itertools
 import signal
@@ -29,7 +32,7 @@ def test_4_a_timeout_names_the_holder_and_leaves_nothing(stage: Stage) -> None:
 
 
 @in_each_language
-def test_4_a_timeout_of_several_names_who_is_in_the_way_at_its_end(stage: Stage) -> None:
+def test_4_a_timeout_of_several_locks_names_the_holder_that_blocks_it_last(stage: Stage) -> None:
     early, late = (stage.ask('PUT', f'/v1/locks/{name}?ttl=5m')['session'] for name in ('deploy', 'other'))
     puppet = stage.puppet()
     puppet.ask('session', 'shared', ttl=60)
@@ -41,7 +44,7 @@ def test_4_a_timeout_of_several_names_who_is_in_the_way_at_its_end(stage: Stage)
 
 
 @in_each_language
-def test_4_an_outage_is_no_timeout(stage: Stage) -> None:
+def test_4_an_outage_is_not_reported_as_a_timeout(stage: Stage) -> None:
     stage.ask('PUT', '/v1/locks/deploy?ttl=5m')
     cut_off, abandoned = stage.puppet(), stage.puppet()
     for puppet in (cut_off, abandoned):
@@ -60,7 +63,7 @@ def test_4_an_outage_is_no_timeout(stage: Stage) -> None:
 
 
 @in_each_language
-def test_4_a_limit_is_no_timeout(stage: Stage) -> None:
+def test_4_a_limit_is_not_reported_as_a_timeout(stage: Stage) -> None:
     stage.ask('PUT', '/v1/locks/deploy?ttl=5m')
     puppet, full = stage.puppet(), Rejection(429, 'limit-reached')
     for rejected in (b'/v1/', b'wait=10m'):
@@ -69,7 +72,7 @@ def test_4_a_limit_is_no_timeout(stage: Stage) -> None:
         ended = puppet.take('ended')
         assert ended['error'] == 'unavailable' and 'limit-reached' in ended['message'], ended
 
-    # A failure that the wait has overcome does not count.
+    # A failure from which the wait has recovered does not count.
     faults: list[Fault | Rejection] = [Fault.DELAY_REQUEST, full]
     puppet.faults.choose = lambda request: faults.pop() if b'wait=10m' in request and faults else Fault.NONE
     puppet.tell('hold', names=['deploy'], timeout=3)
@@ -100,15 +103,15 @@ def test_5_an_acquire_that_is_cancelled_at_any_request_leaves_nothing(stage: Sta
         if blocker:
             stage.ask('DELETE', f'/v1/sessions/{blocker}')
         assert not stage.lock()['held'] and not stage.lock()['queue']
-        # It cannot end a session whose id it has not heard.
+        # The client cannot close a session whose id it has not received.
         await_that('no session is left', lambda: not stage.sessions(), 9 if cancelled_at == 2 else 1)
 
 
 @in_each_language
-def test_5_a_lost_answer_makes_no_second_session(stage: Stage) -> None:
+def test_5_a_lost_response_creates_no_second_session(stage: Stage) -> None:
     puppet, numbers = stage.puppet(), itertools.count()
     puppet.faults.choose = lambda _: Fault.NONE if next(numbers) % 2 else Fault.LOSE_RESPONSE
-    for ttl in (30, 60):  # With the longer TTL, the session is opened by a request of its own.
+    for ttl in (30, 60):  # With the longer TTL, a separate request opens the session.
         session = puppet.hold(ttl=ttl)['session']
         assert [each['id'] for each in stage.sessions()] == [session]
         assert puppet.end() is None and not stage.sessions()
@@ -127,12 +130,12 @@ def test_6_waiters_keep_their_order_when_their_member_dies_or_freezes(stage: Sta
     second.send(signal.SIGSTOP)
     for turn, session in enumerate(order, 1):
         assert puppet.end('leave', str(turn - 1)) is None
-        # Sooner than a silent request is given up: the keep-alive tells of the grant.
+        # The keep-alive reports the grant before the unanswered request times out.
         assert puppet.take('held', str(turn), 12)['session'] == session
 
 
 @in_each_language
-def test_6_a_first_request_that_comes_late_costs_no_place(stage: Stage) -> None:
+def test_6_a_first_request_that_arrives_late_costs_no_place_in_the_queue(stage: Stage) -> None:
     stage.ask('PUT', '/v1/locks/deploy?ttl=5m')
     puppet = stage.puppet()
     puppet.faults.choose = lambda request: (
@@ -147,7 +150,7 @@ def test_6_a_first_request_that_comes_late_costs_no_place(stage: Stage) -> None:
 
 
 @in_each_language
-def test_6_a_long_wait_is_asked_for_again_before_a_proxy_cuts_it(stage: Stage) -> None:
+def test_6_a_long_wait_is_renewed_before_a_proxy_closes_it(stage: Stage) -> None:
     token = stage.ask('PUT', '/v1/locks/deploy?ttl=5m')['token']
     puppet = stage.puppet()
     asked: dict[bytes, list[float]] = {b'PUT /v1/locks/deploy': [], b'GET /v1/watch': []}
@@ -209,7 +212,7 @@ def test_a_wrong_address_does_not_look_like_a_queue(stage: Stage) -> None:
 
 
 @in_each_language
-def test_the_key_of_an_election_names_whoever_leads(stage: Stage) -> None:
+def test_the_key_of_an_election_names_the_current_leader(stage: Stage) -> None:
     puppet = stage.puppet()
 
     def leader() -> object:

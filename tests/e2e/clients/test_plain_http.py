@@ -1,4 +1,4 @@
-"""What the server does for programs without a client library."""
+"""These tests cover what the server offers to programs without a client library."""
 import contextlib
 import http.client
 import json
@@ -33,7 +33,7 @@ def waiting(member: Member, session: str, query: str, **headers: str) -> http.cl
     return connection
 
 
-def test_a_place_goes_with_its_request_only_for_whoever_asks(run: Run) -> None:
+def test_a_waiter_leaves_the_queue_with_its_request_only_if_it_sets_leave_after(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         leader = cluster.leader()
@@ -58,7 +58,7 @@ def test_a_place_goes_with_its_request_only_for_whoever_asks(run: Run) -> None:
         assert leader.ask('PUT', '/v1/locks/a?ttl=5m&leave_after=10ms').status == 400
 
 
-def test_the_shortest_repeat_begins_the_time_anew(run: Run) -> None:
+def test_even_the_shortest_retry_restarts_leave_after(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         cluster.start()
         member = cluster.members[0]
@@ -66,11 +66,11 @@ def test_the_shortest_repeat_begins_the_time_anew(run: Run) -> None:
         session = session_at(member)
         for _ in range(8):
             waiting(member, session, '&leave_after=3s', Idempotency_Key='k').close()
-            time.sleep(1.83)  # Two pauses exceed the time, so each repeat has to count.
+            time.sleep(1.83)  # Two pauses exceed `leave_after`, so each retry has to count.
         assert queue_at(member) == [session]
 
 
-def test_a_leader_that_stalls_costs_no_place_that_is_asked_for(run: Run) -> None:
+def test_a_stalled_leader_drops_no_waiter_that_keeps_a_request_open(run: Run) -> None:
     with Cluster(run, options=['--election-timeout=5s']) as cluster:
         cluster.start()
         leader = cluster.leader()
@@ -85,7 +85,7 @@ def test_a_leader_that_stalls_costs_no_place_that_is_asked_for(run: Run) -> None
             repeat = follower.connect()
             repeat.request('PUT', '/v1/locks/a?wait=5m&leave_after=2s', json.dumps({'session': repeats}),
                            {'Idempotency-Key': 'k'})
-            time.sleep(3.6)  # The stall.
+            time.sleep(3.6)  # This is the duration of the stall.
             leader.send(signal.SIGCONT)
             leader.ask('PUT', '/v1/config/a', b'')
             follower.ask('PUT', '/v1/config/a', b'')
@@ -94,7 +94,7 @@ def test_a_leader_that_stalls_costs_no_place_that_is_asked_for(run: Run) -> None
         assert repeat.getresponse().status == 201
 
 
-def test_a_place_outlives_its_member_only_if_it_is_asked_for_again(run: Run) -> None:
+def test_a_waiter_outlives_its_member_only_if_it_retries(run: Run) -> None:
     for fault, comes_back in ((signal.SIGKILL, False), (signal.SIGKILL, True), (signal.SIGSTOP, False)):
         with Cluster(run) as cluster:
             cluster.start()
@@ -115,7 +115,7 @@ def test_a_place_outlives_its_member_only_if_it_is_asked_for_again(run: Run) -> 
             assert queue_at(other) == [keyed, plain]
 
 
-def test_a_holder_that_is_asked_first_keeps_the_lock_until_it_lapses(run: Run) -> None:
+def test_a_holder_that_is_asked_first_keeps_the_lock_until_its_session_expires(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         first, second, _ = cluster.members
@@ -139,7 +139,7 @@ def test_a_holder_that_is_asked_first_keeps_the_lock_until_it_lapses(run: Run) -
         assert second.ask('DELETE', '/v1/locks/a?force=true&ask_first=true&reason=why').status == 409
 
 
-def test_gavel_lock_lets_go_when_it_is_asked(run: Run) -> None:
+def test_gavel_lock_releases_the_lock_when_it_is_asked_to(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         cluster.start()
         member = cluster.members[0]
@@ -151,7 +151,7 @@ def test_gavel_lock_lets_go_when_it_is_asked(run: Run) -> None:
         assert member.ask('GET', '/v1/locks/a').json()['last_release']['reason'] == 'released'
 
 
-def test_a_beacon_ends_a_session_and_a_wildcard_is_no_type(run: Run) -> None:
+def test_a_beacon_ends_a_session_and_a_wildcard_is_not_a_content_type(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         cluster.start()
         member = cluster.members[0]

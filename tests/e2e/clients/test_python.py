@@ -1,4 +1,4 @@
-"""What only the Python client has: threads, fork, Ctrl-C and the cancellation of tasks."""
+"""These tests cover what is specific to Python: threads, fork, Ctrl-C and the cancellation of tasks."""
 import contextlib
 import os
 import signal
@@ -81,7 +81,7 @@ def test_9_threads_exclude_each_other_and_any_may_release(run: Run) -> None:
         pass
 
 
-def test_ctrl_c_leaves_block_and_queue(run: Run) -> None:
+def test_ctrl_c_releases_the_lock_or_leaves_the_queue(run: Run) -> None:
     text = '''
         import signal
         signal.signal(signal.SIGINT, signal.default_int_handler)
@@ -103,7 +103,7 @@ def test_ctrl_c_leaves_block_and_queue(run: Run) -> None:
         assert not stage.sessions()
 
 
-def test_a_loss_cancels_the_body_and_another_cancellation_stays_one(run: Run) -> None:
+def test_a_loss_cancels_the_body_and_other_cancellations_propagate(run: Run) -> None:
     with stage_for(run, 'python') as stage, program(stage, '''
         async def main():
             gavel = AsyncGavel()
@@ -163,7 +163,7 @@ def test_8_ctrl_c_within_a_release_keeps_no_lock(run: Run) -> None:
         pass
 
 
-def test_a_process_without_a_free_descriptor_goes_on_with_its_connections(run: Run) -> None:
+def test_a_process_without_a_free_descriptor_keeps_using_its_connections(run: Run) -> None:
     with stage_for(run, 'python') as stage, program(stage, '''
         import resource
         gavel = Gavel()
@@ -192,7 +192,7 @@ def test_a_write_that_is_cancelled_is_not_sent_again(run: Run) -> None:
         pass
 
 
-def test_a_missing_file_and_a_huge_value_are_named(run: Run) -> None:
+def test_errors_name_a_missing_file_and_an_oversized_value(run: Run) -> None:
     with stage_for(run, 'python') as stage, program(stage, '''
         from unittest import TestCase
         TestCase().assertRaisesRegex(GavelError, 'missing.crt', Gavel(ca='missing.crt').get, 'key')

@@ -1,4 +1,7 @@
-"""The first try of a lock, which opens its own session. The numbers are those of docs/clients.md."""
+"""These tests cover the first try of a lock, which opens its own session.
+
+The numbers in their names refer to the guarantees in docs/clients.md.
+"""
 import functools
 import time
 
@@ -11,7 +14,7 @@ from support.proxy import Fault, Rejection
 pytestmark = pytest.mark.unsanitized('it measures fractions of short TTLs')
 
 LAST_LEVEL_WITH_THREE_REQUESTS = 7
-TTL = 30  # The longest with which a try opens its own session.
+TTL = 30  # This is the longest TTL with which a try opens its own session.
 ACQUIRE, OPEN, CLOSE = 'PUT /v1/locks', 'POST /v1/sessions', 'DELETE /v1/sessions'
 
 
@@ -69,7 +72,7 @@ def test_an_older_cluster_takes_three_requests_and_is_checked_once_a_minute(stag
     puppet.tell('hold', names=['one', 'two'])
     puppet.take('held')
 
-    # A late try of a session would take that session's place in the queue away.
+    # A late try would remove its session from the queue.
     puppet.faults.script(Fault.NONE, Fault.DELAY_REQUEST)
     puppet.tell('hold', 'b', names=['one'])
     order = stage.await_queue(1, 'one')
@@ -101,7 +104,7 @@ def test_1_the_lease_counts_from_before_the_first_attempt(stage: Stage) -> None:
 
 
 @in_each_language
-def test_4_a_repeat_whose_grant_is_over_acquires_again(stage: Stage) -> None:
+def test_4_a_retry_whose_grant_has_ended_acquires_again(stage: Stage) -> None:
     puppet = stage.puppet()
     revoked: list[int] = []
 
@@ -141,7 +144,7 @@ def test_5_a_try_that_is_rejected_after_a_lost_response_leaves_nothing(stage: St
     puppet = stage.puppet()
     sent_at: list[float] = []
 
-    # The repeats are rejected until the 2 s of the try are over.
+    # The retries are rejected until the 2 s of the try are over.
     def choose(_: bytes) -> Fault | Rejection:
         sent_at.append(time.monotonic())
         if len(sent_at) == 1:

@@ -1,4 +1,4 @@
-// A typical TypeScript program. It is compiled, never run.
+// This typical TypeScript program is compiled, but never run.
 
 import {Conflict, Gavel, LockLost, type Lock} from 'gavel-client';
 import type * as Declared from 'gavel-client';
@@ -33,10 +33,10 @@ for await (const step of gavel.watch('app/', {signal})) {
 await gavel.acquire('deploy', {ttl: '15s'});
 // @ts-expect-error A key may be missing.
 (await gavel.get('build')).text();
-// @ts-expect-error A leader shares nothing.
+// @ts-expect-error An election cannot use a shared lock.
 await gavel.lead('web/leader', 'me', {shared: true}, () => {});
 
-// The code has all that is declared, with these types, and nothing more.
+// The code has everything that is declared, with these types, and nothing more.
 type Same<A, B> = [A] extends [B] ? [B] extends [A] ? true : false : false;
 declare const inNode: typeof InNode, inBrowser: typeof InBrowser;
 export const fitting: (typeof Declared)[] = [inNode, inBrowser];

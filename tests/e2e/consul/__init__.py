@@ -1,1 +1,1 @@
-"""Consul's API."""
+"""These tests cover Consul's API."""

@@ -1,4 +1,4 @@
-"""Members that serve Consul's API, and the loss of their leaders."""
+"""Provides members that serve Consul's API, and kills their leaders."""
 import contextlib
 import http.client
 import json
@@ -20,7 +20,7 @@ from support.run import Run
 
 @dataclass
 class Agent:
-    """Whatever speaks Consul's API on that port."""
+    """Sends requests to any server that speaks Consul's API on this port."""
     port: int
     token: str = ''
 
@@ -76,7 +76,7 @@ class ConsulCluster(AccessCluster):
         return Agent(self.ports[self.members[number].name], token)
 
     def lose_leader(self, spares_first: bool = False) -> None:
-        """Kills it, and starts it again once another leads. Clients are at the first member."""
+        """Kills the leader, and restarts it once another member leads. Clients use the first member."""
         def leads_elsewhere() -> bool:
             if self.leader() is not self.members[0]:
                 return True
@@ -103,7 +103,7 @@ class ConsulCluster(AccessCluster):
 
 @contextlib.contextmanager
 def losing_leaders(cluster: ConsulCluster, pause: float = 0.5) -> Iterator[list[None]]:
-    """The first member stays. The list grows with each loss."""
+    """Keeps killing leaders, but never the first member. The yielded list grows with each kill."""
     losses: list[None] = []
     is_over = threading.Event()
 

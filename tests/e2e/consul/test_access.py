@@ -1,4 +1,4 @@
-"""Access control at Consul's API."""
+"""Access control also applies to Consul's API."""
 import re
 from concurrent.futures import ThreadPoolExecutor
 
@@ -10,11 +10,11 @@ from support.checkout import ROOT
 from support.run import Run
 
 APP = {'config': 'app/', 'allow': ['read', 'write']}
-# They tell nothing of the cluster.
+# These routes reveal nothing about the cluster.
 OPEN = {'/', '/v1/acl/', '/v1/snapshot', '/v1/catalog/datacenters'}
 
 
-def test_no_route_tells_or_changes_anything_without_a_right(run: Run) -> None:
+def test_no_route_reveals_or_changes_anything_without_a_permission(run: Run) -> None:
     routes = re.findall(r'served\((?:Method::)?(\w+), "([^"]+)"', (ROOT / 'api/consul/routes.cc').read_text())
     assert len(routes) > 30
     with ConsulCluster(run) as cluster:
@@ -62,7 +62,7 @@ def test_a_token_reaches_what_its_policy_covers(run: Run) -> None:
         assert all(ann.token not in member.log() for member in cluster.members)
 
 
-def test_a_blocking_query_ends_with_its_token(run: Run) -> None:
+def test_a_blocking_query_ends_when_its_token_is_revoked(run: Run) -> None:
     with ConsulCluster(run) as cluster, ThreadPoolExecutor() as pool:
         cluster.switch_on()
         cluster.narrow()
@@ -75,7 +75,7 @@ def test_a_blocking_query_ends_with_its_token(run: Run) -> None:
         assert [wait.result(30).status for wait in waits] == [403, 403]
 
 
-def test_other_rights_raise_the_index_of_a_tree(run: Run) -> None:
+def test_a_change_of_permissions_raises_the_index_of_a_tree(run: Run) -> None:
     with ConsulCluster(run) as cluster, ThreadPoolExecutor() as pool:
         cluster.close()
         ann = cluster.agent(token=cluster.enrol('ann', APP).token)

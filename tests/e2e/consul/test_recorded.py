@@ -1,4 +1,4 @@
-"""Answers that Consul 1.8.7 gave. They lie beside the project, with the program that replays them."""
+"""Replays responses recorded from Consul 1.8.7. They and the replay program are next to the checkout."""
 import re
 import sys
 
@@ -9,12 +9,12 @@ from support.checkout import ROOT
 from support.run import Run
 
 EXAMPLES = ROOT.parent / 'shared/examples/consul'
-# By the numbers of their cases. docs/consul.md lists each departure.
+# The keys are the numbers of the cases. docs/consul.md lists each difference.
 DEPARTURES = {262: 'indexes begin high, so 99999999 is not ahead of them'}
 
 
 @pytest.mark.serial  # The replay allows some blocking queries only 10 ms of deviation.
-def test_the_answers_are_those_that_were_recorded(run: Run) -> None:
+def test_the_responses_match_the_recorded_ones(run: Run) -> None:
     if not EXAMPLES.exists():
         pytest.skip(f'there is no {EXAMPLES}')
     with ConsulCluster(run) as cluster:

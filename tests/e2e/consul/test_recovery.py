@@ -1,4 +1,4 @@
-"""Keys and their locks when the state is full, and when the cluster is lost."""
+"""These tests cover keys and their locks when the state is full, and after a disaster recovery."""
 import signal
 
 from e2e.consul.agents import ConsulCluster
@@ -7,7 +7,7 @@ from support.member import FOR_LARGE_VALUES
 from support.run import Run
 
 
-def test_a_full_state_refuses_writes_and_lets_holders_go(run: Run) -> None:
+def test_a_full_state_rejects_writes_and_allows_releases(run: Run) -> None:
     with ConsulCluster(run, ['--state-map-size=16MiB', *FOR_LARGE_VALUES]) as cluster:
         agent = cluster.agent()
         session = agent.open_session(TTL='10m')

@@ -1,4 +1,4 @@
-"""One state behind both APIs, and what Consul's API does when members fail."""
+"""Both APIs share one state, and Consul's API keeps its guarantees when members fail."""
 import base64
 import contextlib
 import http.client
@@ -16,7 +16,7 @@ from support.run import Run
 
 
 @pytest.mark.smoke
-def test_a_key_is_the_same_through_both(run: Run) -> None:
+def test_a_key_is_the_same_through_both_apis(run: Run) -> None:
     with ConsulCluster(run) as cluster:
         agent, own = cluster.agent(1), cluster.anonymous
         watch = own.watch('prefix=app/')
@@ -42,7 +42,7 @@ def test_a_key_is_the_same_through_both(run: Run) -> None:
 
 
 @pytest.mark.smoke
-def test_the_lock_of_a_key_stands_apart_from_a_lock_of_that_name(run: Run) -> None:
+def test_the_lock_of_a_key_is_separate_from_a_lock_of_that_name(run: Run) -> None:
     with ConsulCluster(run) as cluster:
         agent, own = cluster.agent(), cluster.anonymous
         session = agent.open_session(LockDelay='60s')
@@ -58,7 +58,7 @@ def test_the_lock_of_a_key_stands_apart_from_a_lock_of_that_name(run: Run) -> No
         assert agent.call('PUT', f'kv/deploy?acquire={late}') is False, 'the lock-delay is stored'
 
 
-def test_quotas_and_schemas_hold(run: Run) -> None:
+def test_quotas_and_schemas_are_enforced(run: Run) -> None:
     with ConsulCluster(run) as cluster:
         agent, own = cluster.agent(2), cluster.anonymous
         own.call('PUT', 'quotas/few/', {'keys': 1})
@@ -94,7 +94,7 @@ def test_names_that_only_consul_has_collide_with_nothing(run: Run) -> None:
         assert agent.call('GET', 'kv/?keys') == ['/t/a']
 
 
-def test_a_tree_goes_that_is_too_large_for_one_revision(run: Run) -> None:
+def test_a_tree_that_is_too_large_for_one_revision_can_be_deleted(run: Run) -> None:
     with ConsulCluster(run) as cluster:
         agent = cluster.agent()
         for tree in 'ours', 'theirs':
@@ -126,7 +126,7 @@ def test_a_session_ends_after_twice_its_ttl_or_with_its_member(run: Run) -> None
         assert {each['ID'] for each in agent.call('GET', 'session/list')} == kept
 
 
-def test_a_query_outlasts_the_leader_and_no_leader_is_told_in_time(run: Run) -> None:
+def test_a_query_survives_a_leader_change_and_a_lost_quorum_is_reported_in_time(run: Run) -> None:
     with ConsulCluster(run) as cluster, ThreadPoolExecutor() as pool:
         agent = cluster.agent()
         assert agent.call('PUT', 'kv/k', b'1')
@@ -153,7 +153,7 @@ def test_a_lock_delay_counts_from_its_execution(run: Run) -> None:
         for follower in followers:
             follower.send(signal.SIGSTOP)
         destroyed = pool.submit(agent.ask, 'PUT', f'session/destroy/{holder}')
-        time.sleep(1.5)  # What is tested: the command takes longer than the delay.
+        time.sleep(1.5)  # This makes the command take longer than the lock-delay.
         assert not destroyed.done()
         began = time.monotonic()
         for follower in followers:
@@ -165,7 +165,7 @@ def test_a_lock_delay_counts_from_its_execution(run: Run) -> None:
 
 @pytest.mark.parametrize('waiting', [
     40, pytest.param(400, marks=pytest.mark.unsanitized('a shutdown has five seconds for all responses'))])
-def test_all_that_wait_for_a_large_tree_are_told(run: Run, waiting: int) -> None:
+def test_every_query_that_waits_for_a_large_tree_gets_its_response(run: Run, waiting: int) -> None:
     with ConsulCluster(run) as cluster, ThreadPoolExecutor(400) as pool:
         agent = cluster.agent()
         for at in range(0, 1_280, 64):
@@ -186,7 +186,7 @@ def test_all_that_wait_for_a_large_tree_are_told(run: Run, waiting: int) -> None
         assert cluster.members[0].stop() == 0 and all(wait.result().ok for wait in waits)
 
 
-def test_a_refused_query_gives_its_turn_back(run: Run) -> None:
+def test_a_rejected_query_releases_its_admission(run: Run) -> None:
     with ConsulCluster(run) as cluster:
         agent = cluster.agent()
         for number in range(68):
@@ -195,7 +195,7 @@ def test_a_refused_query_gives_its_turn_back(run: Run) -> None:
         assert [ask(each, 'GET', '/v1/kv/big/?recurse').status for each in kept_alive] == [400] * 6
 
 
-def test_queries_that_wait_for_room_hold_up_no_small_answer(run: Run) -> None:
+def test_queries_that_wait_for_response_memory_delay_no_small_response(run: Run) -> None:
     with ConsulCluster(run) as cluster, ThreadPoolExecutor(16) as pool:
         agent, hurry = cluster.agent(), threading.Event()
         for number in range(24):
@@ -227,7 +227,7 @@ def test_a_leader_that_stalls_ends_no_session(run: Run) -> None:
         leader = cluster.leader()
         sessions = {cluster.agent(number).open_session() for number in range(3)}
         leader.send(signal.SIGSTOP)
-        time.sleep(5.5)  # What is tested: a member counts as dead after 5 s.
+        time.sleep(5.5)  # This exceeds the 5 s after which a member counts as dead.
         leader.send(signal.SIGCONT)
         for _ in range(20):
             cluster.write('led')

@@ -15,7 +15,7 @@ PAGE_PORTS = [*range(7400, 7404), *range(7500, 7504)]
 SHOW_EXIT_CODE = 'echo $?'
 TIMEOUT_SECONDS = 90
 JOB_NOTICE = re.compile(r'^bash: line \d+: +\d+ (Killed|Terminated) .*\n', re.MULTILINE)
-# Revisions, fencing tokens and session IDs. Numbers below 5 are versions, counts and member IDs.
+# This matches revisions, fencing tokens and session IDs. Numbers below 5 are versions, counts and member IDs.
 VARYING_NUMBER = r'(?:(?<![\w.:])|(?<=\bs))(?:[5-9]|\d\d+)(?![\w.])'
 CLIENT_NAME = r'web-\d:\d+'
 
@@ -23,7 +23,7 @@ CLIENT_NAME = r'web-\d:\d+'
 @dataclass
 class Example:
     command: str
-    shown: str = ''  # Empty if the page does not show the output.
+    shown: str = ''  # This is empty if the page does not show the output.
 
     def is_incomplete(self) -> bool:
         return not self.command.endswith('\nEND') if "<<'END'" in self.command else self.command[-1] == '\\'
@@ -53,9 +53,11 @@ class Terminal:
         self.folder = folder
         self.work = folder / 'work'
         self.work.mkdir()
-        (folder / '.curlrc').write_text('no-progress-meter\n')  # As when curl prints to a terminal.
+        # curl shows no progress either when it prints to a terminal.
+        (folder / '.curlrc').write_text('no-progress-meter\n')
         self.ports = dict(zip(PAGE_PORTS, free_ports(len(PAGE_PORTS)), strict=True))
-        self.numbers: dict[str, str] = {}  # What was printed for each number on the page.
+        # This maps each number on the page to the number that was printed instead.
+        self.numbers: dict[str, str] = {}
         self.outputs: list[Path] = []
         environment = {name: value for name, value in os.environ.items()
                        if not re.match(r'GAVELD?_|XDG_|BASH_ENV|RUNTIME_DIRECTORY|(?i:\w+_proxy)', name)}

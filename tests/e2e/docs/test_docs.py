@@ -1,4 +1,4 @@
-"""The quickstart and the web UI."""
+"""The quickstart and the web UI work."""
 import re
 
 import pytest

@@ -1,4 +1,4 @@
-"""docs/tutorial.md and docs/secure-cluster.md, typed as a reader types them."""
+"""docs/tutorial.md and docs/secure-cluster.md work when they are typed as a reader types them."""
 import contextlib
 import re
 import tempfile

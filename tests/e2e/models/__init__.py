@@ -1,1 +1,1 @@
-"""Random operations, compared with models that follow the manual."""
+"""These tests compare random operations with models that follow the manual."""

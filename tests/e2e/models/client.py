@@ -1,4 +1,4 @@
-"""A small HTTP client that sends a request until its outcome is known, and remembers the last ones."""
+"""Provides a small HTTP client that retries a request until its outcome is known, and logs the last ones."""
 import itertools
 import json
 import random
@@ -15,20 +15,20 @@ from typing import Any
 from urllib.parse import quote
 
 PATIENCE_S = 40.0
-ANSWER_MAX_S = 15.0  # Members answer within 10 s, on top of a request's wait.
+ANSWER_MAX_S = 15.0  # Members respond within 10 s, in addition to a request's wait.
 SHOWN = 14
 SHOWN_BYTES = 1200
 
 
 class Difference(Exception):
-    """The members did otherwise than a page says."""
+    """The members behaved differently from what the manual says."""
 
     def __init__(self, expected: str, got: str, sentence: str) -> None:
         super().__init__(f'expected {expected}, got {got}')
         self.expected, self.got, self.sentence = expected, got, sentence
 
 
-# What reading an answer raises that lacks something.
+# Reading a response that lacks a field raises one of these.
 MISFITS = (AttributeError, LookupError, TypeError, ValueError)
 
 
@@ -39,7 +39,7 @@ def misfit(trouble: Exception) -> Difference:
 
 
 class Unsettled(Exception):
-    """What became of a write that may not be repeated is not known: the model cannot go on."""
+    """The outcome of a write that must not be retried is unknown, so the model cannot continue."""
 
 
 def expect(holds: bool, expected: object, got: object, sentence: str) -> None:
@@ -87,7 +87,7 @@ class Request:
 
 
 def shell_bytes(data: bytes) -> str:
-    """A word of bash that stands for these bytes; long runs of one byte are made by a command."""
+    """Returns a bash word for these bytes. A command generates a long run of one byte."""
     if len(data) > SHOWN_BYTES and len(set(data)) == 1:
         return f"@<(head -c {len(data)} /dev/zero | tr '\\0' '\\{data[0]:03o}')"
     with suppress(UnicodeDecodeError):
@@ -129,7 +129,7 @@ class Answer:
 
 
 class Connection:
-    """One connection to one member; every trouble with it is an OSError."""
+    """Holds one connection to one member. Every failure raises an OSError."""
 
     def __init__(self, port: int, timeout_s: float) -> None:
         self.socket = socket.create_connection(('127.0.0.1', port), timeout_s)
@@ -161,7 +161,7 @@ class Connection:
         return int(first.split()[1]), headers
 
     def wake(self) -> None:
-        """Ends what a thread waits to read."""
+        """Interrupts a thread that is blocked in a read."""
         with suppress(OSError):
             self.socket.shutdown(socket.SHUT_RDWR)
 
@@ -171,7 +171,7 @@ class Connection:
 
 
 class Client:
-    """Sends each request to a member drawn at random. Threads may share it."""
+    """Sends each request to a random member. Threads may share it."""
 
     def __init__(self, ports: list[int], seed: int, disturbed: bool = False,
                  shown: int = SHOWN) -> None:
@@ -193,7 +193,7 @@ class Client:
         return self.chance.choice(self.ports)
 
     def connection(self, port: int) -> Connection:
-        """One is kept for each thread and member."""
+        """Returns this thread's connection to the member, and keeps it open for reuse."""
         kept: dict[int, Connection] = self.kept.__dict__.setdefault('by_port', {})
         if port not in kept:
             kept[port] = Connection(port, ANSWER_MAX_S)
@@ -205,7 +205,7 @@ class Client:
             connection.close()
 
     def send(self, request: Request, patience_s: float = PATIENCE_S) -> Answer:
-        """Repeats what was not done, and what may be repeated, until the outcome is known."""
+        """Retries a request that was not executed, or that is safe to retry, until its outcome is known."""
         if self.disturbed and not request.repeatable():
             request = request.under(self.fresh_key())
         end = time.monotonic() + patience_s + request.wait_s
@@ -231,7 +231,7 @@ class Client:
                          'Any member answers any request.')
 
     def lose(self, request: Request) -> None:
-        """Sends it, and goes away before the answer."""
+        """Sends the request, and disconnects before the response arrives."""
         port = self.port()
         self.note(port, request, '(the answer is not waited for)')
         with suppress(OSError):
@@ -248,7 +248,7 @@ class Client:
             yield self.port()
 
     def note(self, port: int, request: Request, answer: str) -> None:
-        """Of a request that is asked again and again, the last answer is enough."""
+        """Adds the exchange to the journal. For a polled request, only the last response is kept."""
         if request == self.noted and request.method == 'GET' and self.journal:
             self.journal.pop()
         self.noted = request
@@ -256,7 +256,7 @@ class Client:
 
 
 class Waiter:
-    """A request that is answered when others have done something, in a thread of its own."""
+    """Sends a request on its own thread, because its response depends on other requests."""
 
     def __init__(self, client: Client, request: Request) -> None:
         client.note(client.ports[0], request, '(waits, while this is done:)')

@@ -1,4 +1,4 @@
-"""A model of keys that go with a session, ended or lapsed."""
+"""Models ephemeral keys, which are deleted when their session is closed or expires."""
 import time
 from urllib.parse import quote
 
@@ -8,7 +8,7 @@ from e2e.models.values import BYTES, Value, render
 
 LAPSES = 'A session does not end before its TTL'
 CROWD = 300
-PUTS = 100  # By one transaction.
+PUTS = 100  # One transaction has this many puts.
 GONE_WITHIN_S = 10
 
 
@@ -19,7 +19,7 @@ class EphemeralKeys(Keys):
                             'crowd': (0.3, self.crowd)}
 
     def session(self) -> None:
-        """One more, or the end of one, and of its keys with it."""
+        """Opens a session, or closes one and checks that its keys are deleted."""
         if not self.sessions:
             self.sessions.append(self.open_session())
             return
@@ -35,7 +35,7 @@ class EphemeralKeys(Keys):
                 if change.session == session]
 
     def gone_with(self, session: str, keys: list[str]) -> None:
-        """The session has ended, and so have these."""
+        """Checks that these keys were deleted with the session, and updates the model."""
         self.ended = session
         answer = self.send('GET', f'/v1/config?prefix={quote(self.root, safe="")}&keys_only=true')
         there = [key for key, _ in self.store.listed(self.root, self.newest) if key not in keys]
@@ -48,9 +48,9 @@ class EphemeralKeys(Keys):
             self.store.newest = self.newest
 
     def lapse(self) -> None:
-        """A session that nobody keeps ends by itself, no earlier than its TTL."""
+        """A session without keep-alives expires, but not before its TTL."""
         if self.client.disturbed:
-            return  # An answer may come too late to tell what was so: see leases.py.
+            return  # A response may arrive too late to show what happened; leases.py covers that.
         key = self.chance.choice(self.names)
         began = time.monotonic()
         session = self.open_session('1s')
@@ -70,7 +70,7 @@ class EphemeralKeys(Keys):
         self.gone_with(session, [key])
 
     def crowd(self) -> None:
-        """More keys than one command deletes go with their session all the same, however it ends."""
+        """A session's keys are deleted however it ends, even if they are too many for one command."""
         names = f'{self.root[:-1]} crowd{self.newest}/'
         answer = self.send('POST', '/v1/sessions', {}, b'{"ttl":"1h","ends_with_locks":true}')
         session = str(answer.json['id'])
@@ -88,7 +88,7 @@ class EphemeralKeys(Keys):
             time.sleep(0.01)
 
     def end_by_chance(self, session: str, lock: str) -> None:
-        """By its own end, or with the last lock that it held or waited for."""
+        """Ends the session explicitly, or through the last lock that it held or waited for."""
         way = self.chance.choice(['end', 'release', 'leave'])
         if way == 'end':
             same(204, self.send('DELETE', f'/v1/sessions/{session}').status, EPHEMERAL)

@@ -1,4 +1,4 @@
-"""A model of keys, one at a time: puts, deletes, reads, lists, the past, long polls, ephemeral ones."""
+"""Models single keys: puts, deletes, reads, lists, past revisions, long polls and ephemeral keys."""
 import random
 from dataclasses import dataclass
 from urllib.parse import quote
@@ -29,7 +29,7 @@ ONCE = 'A write whose outcome is not known says so; a compare-and-set compares w
 
 @dataclass(frozen=True)
 class Done:
-    """A write that was answered under an Idempotency-Key."""
+    """Records a write with an Idempotency-Key, and its response."""
 
     request: Request
     answer: Answer
@@ -70,7 +70,7 @@ class Keys(Model):
                 by_revision.setdefault(change.revision, []).append(event_of(key, change))
         return [(revision, by_revision[revision]) for revision in sorted(by_revision)]
 
-    # What writes have in common.
+    # All writes share these helpers.
 
     def write(self, method: str, target: str, headers: dict[str, str],
               body: bytes | None = None) -> Answer:
@@ -83,7 +83,7 @@ class Keys(Model):
         return answer
 
     def about(self) -> tuple[dict[str, str], tuple[str, str]]:
-        """Who makes a change and why."""
+        """Draws the author and the reason of a change."""
         if self.chance.random() < 0.6:
             return {}, ('', '')
         author, reason = self.chance.choice([('ann', 'é 😀'), ('', 'r' * 256), ('é' * 128, '')])
@@ -91,7 +91,7 @@ class Keys(Model):
         return {name: text for name, text in said.items() if text}, (author, reason)
 
     def guarded(self) -> tuple[dict[str, str], bool]:
-        """A header that names the lock or none, and whether the write is to be done."""
+        """Draws a fencing header or none, and returns it with whether the write must succeed."""
         if self.chance.random() < 0.8:
             return {}, True
         token = self.chance.choice([self.token, self.last_token, self.newest])
@@ -115,7 +115,7 @@ class Keys(Model):
             ({'If-None-Match': f'W/"{revision}"'}, now is None)]
         return table[kind] if kind < len(table) else ({}, True)
 
-    # Writes.
+    # These operations write.
 
     def put(self) -> None:
         key, value = self.chance.choice(self.names), draw_value(self.chance)
@@ -148,7 +148,7 @@ class Keys(Model):
              answer.json, NEW)
 
     def put_plainly(self, key: str, data: bytes) -> int:
-        """Without any condition; the version that the service says."""
+        """Puts a value without a condition, and returns the version in the response."""
         answer = self.write('PUT', f'/v1/config/{path(key)}', {}, data)
         revision = self.changed(answer, NEW, (200, 201))
         self.store.newest = revision
@@ -159,7 +159,7 @@ class Keys(Model):
         same(self.store.put(key, self.newest, Value(data, BYTES)).version, version, NEW)
 
     def lose(self) -> None:
-        """The answer of a compare-and-set is lost. It was done once or never, as the next put tells."""
+        """Loses the response of a compare-and-set. The next put shows that it was executed at most once."""
         key = self.chance.choice(self.names)
         now = self.store.now(key)
         if now is None:
@@ -186,7 +186,7 @@ class Keys(Model):
         if not live:
             return self.refusal(answer, 409, 'stale-token', GUARD, token=self.token)
         if now is None and (holds or answer.code == 'key-not-found'):
-            # RFC 9110 leaves conditions out of account where there is nothing to delete anyway.
+            # RFC 9110 ignores conditions if there is nothing to delete.
             return self.refusal(answer, 404, 'key-not-found', 'no such key')
         if not holds:
             return self.refusal(answer, 412, 'precondition-failed', CONDITION,
@@ -214,7 +214,7 @@ class Keys(Model):
         self.store.newest = revision
 
     def refused(self) -> None:
-        """Names and values that break the rules change nothing."""
+        """Invalid names and values change nothing."""
         if self.chance.random() < 0.5:
             name = self.chance.choice(bad_names(self.root))
             answer = self.write(self.chance.choice(['PUT', 'DELETE', 'GET']),
@@ -227,7 +227,7 @@ class Keys(Model):
         answer = self.write('PUT', target, {'Content-Type': JSON}, self.chance.choice(NOT_JSON))
         self.refusal(answer, 400, 'value-not-json', IS_JSON)
 
-    # Reads.
+    # These operations read.
 
     def get(self) -> None:
         key = self.chance.choice(self.names)
@@ -279,7 +279,7 @@ class Keys(Model):
 
     def read_list(self, prefix: str, newest: int, query: dict[str, object],
                   keys_only: bool) -> None:
-        """Page by page; another write now and then comes between two of them."""
+        """Reads a list page by page, and sometimes writes between two pages."""
         target = f'/v1/config?prefix={quote(prefix, safe="")}'
         target += '&keys_only=true' if keys_only else ''
         target += ''.join(f'&{name}={value}' for name, value in query.items())
@@ -309,7 +309,7 @@ class Keys(Model):
         same([], [key for key, _ in left], 'more is told by `next_cursor`')
 
     def poll(self) -> None:
-        """A long poll beside the change that it waits for."""
+        """Runs a long poll concurrently with the change that it waits for."""
         there = [key for key in self.names if self.store.now(key)]
         if not there:
             return
@@ -332,7 +332,7 @@ class Keys(Model):
             self.check_value(changed, answer, POLL)
 
     def poll_until_gone(self) -> None:
-        """Another value is no end of such a wait."""
+        """A new value does not end a wait for the deletion of a key."""
         key = self.names[0]
         self.overwrite(key, b'1')
         request = Request('GET', f'/v1/config/{path(key)}?wait=30s', {'If-None-Match': '*'}, None, 30)
@@ -345,12 +345,12 @@ class Keys(Model):
         same(404, waiter.answer(POLL).status, POLL)
 
     def read_ahead(self) -> None:
-        """Of a revision that is yet to come: its past is refused, its present is waited for."""
+        """A read at a future revision is rejected, but a read with that `min_revision` waits for it."""
         key = self.names[0]
         target = f'/v1/config/{path(key)}'
         self.refusal(self.send('GET', f'{target}?revision={self.newest + FAR}'), 409, 'future-revision', PAST)
         before = self.store.now(key)
-        asked = self.newest + 1  # Somebody else may come to it first.
+        asked = self.newest + 1  # Another client may reach this revision first.
         how = self.chance.choice(['', '&consistency=stale'])
         waiter = Waiter(self.client, Request('GET', f'{target}?min_revision={asked}{how}'))
         self.overwrite(key, b'ahead')
@@ -359,7 +359,7 @@ class Keys(Model):
         tags = [f'"{change.revision}"' if change else '' for change in (before, self.store.now(key))]
         expect(answer.headers.get('etag', '') in tags, ' or '.join(tags), answer, AHEAD)
 
-    # The session and the lock that writes rest on.
+    # These manage the session and the lock that fence the writes.
 
     def open_session(self, ttl: str = '1h') -> str:
         answer = self.write('POST', '/v1/sessions', {}, render({'ttl': ttl}).encode())
@@ -369,7 +369,7 @@ class Keys(Model):
         return session
 
     def guard(self) -> None:
-        """The lock that writes rest on is taken, or let go."""
+        """Acquires or releases the lock that fences the writes."""
         target = f'/v1/locks/{path(self.lock)}'
         if self.token:
             answer = self.send('DELETE', f'{target}?session={self.keeper}')
@@ -382,7 +382,7 @@ class Keys(Model):
 
 
 def event_of(key: str, change: Change) -> Event:
-    """As a watch tells of it."""
+    """Returns the event with which a watch reports the change."""
     note = {field: text for field, text in (('author', change.author), ('reason', change.reason)) if text}
     if change.value is None:
         return {'event': 'delete', 'revision': change.revision, 'key': key, **note}

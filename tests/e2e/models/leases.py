@@ -1,4 +1,4 @@
-"""A model of how long sessions last: their clients believe in them by their own clock alone."""
+"""Models how long sessions last. Their clients trust them by their own clocks alone."""
 import random
 import time
 from dataclasses import dataclass
@@ -19,11 +19,11 @@ class Lease:
     session: str
     lock: str
     token: int
-    until: float  # By the client's clock, from when it sent what was confirmed last.
+    until: float  # This is by the client's clock, counted from when it sent the last confirmed request.
 
 
 class Leases:
-    """Some sessions with a lock and a key each; each is kept alive for a while, and then no more."""
+    """Opens sessions with a lock and a key each, keeps them alive for a while, and lets them expire."""
 
     def __init__(self, client: Client, seed: int, root: str) -> None:
         self.client = client
@@ -47,7 +47,7 @@ class Leases:
         sent = time.monotonic()
         answer = self.client.send(Request('PUT', f'/v1/locks/{path(lock)}?ttl={TTL_S:.0f}s', {}, b'{}'))
         if answer.code == 'stale-token' and time.monotonic() > sent + TTL_S:
-            return  # Its first answer was lost, and so is the lock by now.
+            return  # The first response was lost, and the lock has expired since.
         same(201, answer.status, 'Without a session in the body, `?ttl=` makes one in the same command')
         lease = Lease(str(answer.json['session']), lock, int(answer.json['token']), sent + TTL_S)
         self.leases.append(lease)
@@ -71,13 +71,13 @@ class Leases:
             self.has_ended(lease, f'{answer}')
 
     def has_ended(self, lease: Lease, said: str) -> None:
-        """What the client is told now was so by now at the latest."""
+        """Checks that the lease was over. What a response reports was true when it arrived, at the latest."""
         early_s = lease.until - time.monotonic()
         expect(early_s <= 0, f'{lease.session} for {early_s:.3f} s more', said, LASTS)
         self.leases.remove(lease)
 
     def await_end(self, lease: Lease) -> None:
-        """Whoever waits for the lock has it when the session has lapsed, and not before."""
+        """A waiter gets the lock when the session has expired, and not before."""
         answer = self.client.send(Request('POST', '/v1/sessions', {}, b'{"ttl":"10m"}'))
         heir = str(answer.json['id'])
         answer = self.client.send(Request('PUT', f'/v1/locks/{path(lease.lock)}?wait={PATIENCE_S:.0f}s', {},

@@ -1,4 +1,4 @@
-"""Wrong answers, each told once, to see that the models notice."""
+"""Provides wrong responses, each injected once, to check that the models detect them."""
 import json
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
@@ -13,8 +13,9 @@ Bend = Callable[[Request, Answer], Answer | None]
 @dataclass
 class Lie:
     name: str
-    kind: str  # Of the round in which it is told.
-    bend: Bend = field(default=lambda request, answer: None)  # None: not of this answer.
+    kind: str  # This is the kind of round in which it is injected.
+    # The function returns None if it does not apply to this response.
+    bend: Bend = field(default=lambda request, answer: None)
     bend_watch: Callable[[Groups], Groups | None] = field(default=lambda groups: None)
     told: bool = False
 
@@ -30,7 +31,7 @@ class Lie:
 
 
 def of(method: str, start: str, status: int, change: Callable[[Any], bool]) -> Bend:
-    """Changes the body of such an answer, where it can be."""
+    """Returns a function that changes the body of a matching response, where that is possible."""
     def bend(request: Request, answer: Answer) -> Answer | None:
         if (request.method, answer.status) != (method, status) or not request.target.startswith(start):
             return None
@@ -82,7 +83,7 @@ def tag(answer: Answer) -> int:
 
 
 class OldState:
-    """Answers a read as it was answered before, though the key has changed since."""
+    """Replays an earlier response to a read, although the key has changed since."""
 
     def __init__(self) -> None:
         self.answers: dict[str, Answer] = {}

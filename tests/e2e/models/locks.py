@@ -1,4 +1,4 @@
-"""A model of locks with sessions: acquires of one or several that wait or do not, and each way to let go."""
+"""Models locks and sessions: acquires of one or several locks, with and without waits, and each release."""
 import time
 from dataclasses import dataclass, replace
 from typing import Any
@@ -29,7 +29,7 @@ STILL_SO = 'By the cluster\'s word a lock has one holder, or some that share it'
 ONE_CALL = 'Without a session in the body, `?ttl=` makes one in the same command'
 NEVER_HEARD = 'So is the repeat of an acquire with `?ttl=` whose session ended while it waited.'
 
-NEW = 'new'  # Stands for a session that an acquire makes.
+NEW = 'new'  # This stands for a session that the acquire creates.
 LONG = '100s'
 LONG_S = 100
 
@@ -38,12 +38,12 @@ LONG_S = 100
 class Waiting:
     ask: Ask
     waiter: Waiter
-    maker: Request | None = None  # The waiting request, if it has made the session.
+    maker: Request | None = None  # This is the waiting request, if it created the session.
 
 
 @dataclass(frozen=True)
 class Grant:
-    """An acquire that was granted under an Idempotency-Key."""
+    """Records an acquire that was granted under an Idempotency-Key."""
 
     request: Request
     ask: Ask
@@ -68,7 +68,7 @@ class LockUsers(Model):
             'again': (4, self.ask_again), 'repeat': (4, self.repeat), 'lapse': (0.3, self.lapse)}
 
     def finish(self) -> None:
-        """Ends all sessions, and so all that waits, and leaves one last event."""
+        """Ends all sessions, and with them all waits, and then causes one last event."""
         for name in self.names:
             self.check_lock(name)
         while self.table.sessions:
@@ -87,7 +87,7 @@ class LockUsers(Model):
         return [{'event': 'lock', 'lock': name, 'change': change, 'session': hold.session,
                  'token': hold.token, 'mode': hold.mode, **more} for name, hold in names]
 
-    # Acquires.
+    # These operations acquire locks.
 
     def request(self, ask: Ask, wait: str) -> Request:
         wait_s = LONG_S if wait == LONG else 0
@@ -151,7 +151,7 @@ class LockUsers(Model):
                 self.table.ended_with_locks([ask.session])
 
     def send_keyed(self, request: Request, ask: Ask) -> Answer:
-        """Some of them under a key, by which they are repeated later."""
+        """Sends some requests with an idempotency key, so that they can be retried later."""
         if self.chance.random() < 0.4:
             request = request.under(self.client.fresh_key())
         answer = self.judged(self.client.send(request))
@@ -182,7 +182,7 @@ class LockUsers(Model):
         name = answer.json.get('lock', ask.wants[0].name)
         lock = self.table.lock(name)
         same(len(lock.holds), answer.json.get('holder_count'), NOT_GOT)
-        # Some that were granted it by one command have held it for the same time.
+        # Holders that one command granted have all held the lock equally long.
         longest = [{'session': hold.session, 'token': hold.token} for hold in lock.holds
                    if hold.token == lock.holds[0].token]
         got = answer.json['holders']
@@ -199,7 +199,7 @@ class LockUsers(Model):
             expect(bool(waits and ahead), 'a wait for the next one', step, DEADLOCK)
 
     def wait_in_queue(self, ask: Ask, request: Request) -> None:
-        """Goes on once the service has it in the queue, so that all that comes later is behind it."""
+        """Returns once the request is in the queue, so that all later requests queue after it."""
         maker = request.under(self.client.fresh_key()) if ask.session == NEW else None
         waiter = Waiter(self.client, maker or request)
         end = time.monotonic() + PATIENCE_S
@@ -220,7 +220,10 @@ class LockUsers(Model):
         self.waiting.append(Waiting(ask, waiter, maker))
 
     def ask_again(self) -> None:
-        """Keeps the place. Who waited by the first request would ask again himself when a member dies."""
+        """A second request keeps the place in the queue.
+
+        This is skipped under faults, because the first request would itself be retried when a member dies.
+        """
         if not self.waiting or self.client.disturbed:
             return
         old = self.chance.choice(self.waiting)
@@ -232,7 +235,7 @@ class LockUsers(Model):
         old.waiter, old.maker = waiter, None
 
     def repeat(self) -> None:
-        """What was granted under a key is told again, but never that a lock is held which is not."""
+        """A retry returns the original grant, but never reports a released lock as held."""
         if not self.grants:
             return
         grant = self.chance.choice(self.grants)
@@ -241,10 +244,10 @@ class LockUsers(Model):
         if live or answer.status < 400:
             same((201, grant.token, grant.ask.session) if live else 'a problem', said(answer), STILL_SO)
 
-    # What frees locks.
+    # These operations release locks.
 
     def freed(self, revision: int | None, events: list[Event]) -> None:
-        """A command let go of something: whoever is next has it by the same one."""
+        """Records that a command released something. The same command grants it to the next waiter."""
         sessions = [event['session'] for event in events]
         if revision is None and (following := self.table.next_one()):
             revision = int(self.answer_of(following).json.get('token', 0))
@@ -309,7 +312,7 @@ class LockUsers(Model):
                 for hold in list(lock.holds) if one in (None, hold)]
         self.freed(revision, self.events('broken', gone, author='ada', comment='hangs é'))
 
-    # Sessions.
+    # These operations open and end sessions.
 
     def one_more(self) -> None:
         self.open_session()
@@ -341,19 +344,19 @@ class LockUsers(Model):
         self.freed(None, self.events('released', gone))
 
     def end_wait(self, ask: Ask) -> None:
-        """Its session has ended."""
+        """Checks the response to a waiter whose session has ended."""
         codes = {'session-not-found', 'lock-held'}
         maker = next(each.maker for each in self.waiting if each.ask == ask)
         if maker and self.client.disturbed:
-            codes.add('stale-token')  # Its member may have died: then the answer is a repeat's.
+            codes.add('stale-token')  # Its member may have died, and then this is the response to a retry.
         self.stop_waiting(ask, codes, ENDED)
         if maker:
             self.refusal(self.judged(self.client.send(maker)), 409, 'stale-token', NEVER_HEARD)
 
     def lapse(self) -> None:
-        """A session that is kept for a while, and then by nobody, and who waits for its lock."""
+        """Keeps a session alive for a while, and lets it expire while another session waits for its lock."""
         if self.client.disturbed:
-            return  # An answer may come too late to tell what was so: see leases.py.
+            return  # A response may arrive too late to show what happened; leases.py covers that.
         delay_s = self.chance.choice([0, 0.5, 60])
         name = self.root + 'lapse'
         lock = f'/v1/locks/{path(name)}'
@@ -396,7 +399,7 @@ class LockUsers(Model):
         self.freed(revision, self.events('released', [(name, gone)]))
 
     def end_delay(self, lock: str, mine: bytes) -> None:
-        """Nobody gets the lock, until an operator ends that."""
+        """No session gets the lock until an operator ends the lock-delay."""
         end = time.monotonic() + PATIENCE_S
         while 'delay' not in self.send('GET', lock).json:
             expect(time.monotonic() < end, 'a delay', 'none', DELAY)
@@ -405,7 +408,7 @@ class LockUsers(Model):
         answer = self.send('DELETE', f'{lock}?force=true&reason=enough&author=ada')
         same(200, answer.status, 'it also ends a lock-delay')
 
-    # Views.
+    # These operations read locks and sessions.
 
     def view(self) -> None:
         self.check_lock(self.chance.choice(self.names))

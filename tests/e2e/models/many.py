@@ -1,4 +1,4 @@
-"""A model of what changes several keys at once, rollbacks and transactions, and of repeats."""
+"""Models retries, and the commands that change several keys at once: rollbacks and transactions."""
 import base64
 import re
 from typing import Any
@@ -26,7 +26,7 @@ class ManyKeys(EphemeralKeys, PastKeys):
         super().__init__(client, seed, root)
         self.operations |= {'rollback': (5, self.roll_back), 'transaction': (16, self.transaction),
                             'repeat': (8, self.repeat)}
-    # Several at once.
+    # These operations change several keys at once.
 
     def roll_back(self) -> None:
         revision = self.chance.randint(self.first, self.newest)
@@ -64,7 +64,7 @@ class ManyKeys(EphemeralKeys, PastKeys):
         self.store.newest = new
 
     def drawn_value(self) -> tuple[dict[str, object], Value]:
-        """As a transaction takes it, and what is stored of it."""
+        """Draws a value, and returns it as a transaction takes it and as it is stored."""
         kind = self.chance.randrange(4)
         if kind == 0:
             data = b'\xff' + self.chance.randbytes(5)
@@ -103,7 +103,7 @@ class ManyKeys(EphemeralKeys, PastKeys):
         return {'key': key, 'value': 'never this'}, False
 
     def branch(self) -> list[dict[str, Any]]:
-        """Operations of which none writes a key twice."""
+        """Draws operations that write no key twice."""
         steps: list[dict[str, Any]] = []
         names = self.chance.sample(self.names, len(self.names))
         if self.chance.random() < 0.25:
@@ -162,7 +162,7 @@ class ManyKeys(EphemeralKeys, PastKeys):
         elif 'put' in step:
             key = step['put']['key']
             if key in deleted:
-                # Its watchers, and its history, see one change of the key.
+                # Watchers and the history see only one change of the key.
                 self.store.past[key].pop()
             change = self.store.put(key, new, step['stored'], by, step['put'].get('session', ''),
                                     anew=key in deleted)
@@ -176,7 +176,7 @@ class ManyKeys(EphemeralKeys, PastKeys):
                 self.store.delete(name, new, by)
                 deleted.add(name)
 
-    # What is beside the keys.
+    # These operations retry earlier writes.
 
     def repeat(self) -> None:
         if not self.done:
@@ -204,7 +204,7 @@ class ManyKeys(EphemeralKeys, PastKeys):
         same(first, again, REPEAT)
 
     def ended_since(self, done: Done) -> bool:
-        """Whether it put a key that went with its session."""
+        """Returns whether the write put a key that was since deleted with its session."""
         named = re.findall(r's[1-9]\d*', done.request.target.partition('?')[2]
                            + (done.request.body or b'').decode(errors='replace'))
         return any(session not in self.sessions for session in named)

@@ -1,4 +1,4 @@
-"""What the models have in common: each asks about names of its own, and knows each answer beforehand."""
+"""Defines the base class of the models. Each model uses its own names, and predicts every response."""
 import random
 from collections.abc import Callable
 from typing import Any
@@ -11,12 +11,12 @@ ERRORS = 'Errors are `application/problem+json` (RFC 9457)'
 LINEARIZABLE = 'A read sees every write that was answered before it began'
 
 Event = dict[str, Any]
-# What one command told watchers, and its revision where an answer said which it was.
+# This holds the events of one command, and its revision if a response reported it.
 Told = tuple[int | None, list[Event]]
 
 
 class Model:
-    """One operation at a time. A step draws from its own number, so that others can be left out."""
+    """Runs one operation at a time. Each step is seeded by its own number, so that others can be omitted."""
 
     def __init__(self, client: Client, seed: int, root: str) -> None:
         self.client = client
@@ -33,18 +33,18 @@ class Model:
         self.chance.choices(list(self.operations.values()), weights)[0][1]()
 
     def finish(self) -> None:
-        """Looks at all of it once more."""
+        """Checks the whole state once more."""
 
     def told(self) -> list[Told]:
-        """What a watcher of all names below the root was to see, in order."""
+        """Returns the events that a watcher of all names under the root must see, in order."""
         return []
 
     def watched(self) -> str:
-        """The parameter of a watch that names all of them."""
+        """Returns the query parameter that watches all names of the model."""
         raise NotImplementedError
 
     def some_names(self, chance: random.Random) -> list[str] | None:
-        """Keys that a watcher may ask for instead, the one that changes last among them; None: all."""
+        """Returns keys that a watcher may select, including the one that changes last, or None for all."""
         return None
 
     def send(self, method: str, target: str, headers: dict[str, str] | None = None,
@@ -59,7 +59,7 @@ class Model:
         return answer
 
     def changed(self, answer: Answer, sentence: str, statuses: tuple[int, ...] = (200,)) -> int:
-        """The revision of a write that was done."""
+        """Checks that a write succeeded, and returns its revision."""
         expect(answer.status in statuses, f'status {" or ".join(map(str, statuses))}', answer, sentence)
         return self.grown(answer, int(answer.json['revision']))
 

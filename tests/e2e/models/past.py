@@ -1,4 +1,4 @@
-"""A model of what keys were: their history, how they differ between two revisions, what is forgotten."""
+"""Models key history: the changes of a key, the difference between two revisions, and compaction."""
 from typing import Any
 from urllib.parse import quote
 
@@ -9,7 +9,7 @@ from e2e.models.values import exact, member, shown
 
 HISTORY = 'The history of a key has its changes newest first'
 KEPT = 'The answer is exact, or it is 410 `compacted` with `oldest_revision`, from which on it is known'
-VALUES_KEPT = 100  # Of one key.
+VALUES_KEPT = 100  # The limit applies to each key.
 
 
 class PastKeys(Keys):
@@ -69,7 +69,9 @@ class PastKeys(Keys):
             expect(alike(made, answer.json['to']['value']), answer.json['to']['value'], made, PATCH)
 
     def forget(self) -> None:
-        """Of a key that was changed very often the latest values are known, or it is said that not."""
+        """The latest values of a frequently changed key are kept, and older ones may be reported as
+        compacted.
+        """
         target = f'/v1/config/{path(self.root[:-1])}%20old{self.newest}'
         revisions = []
         for number in range(VALUES_KEPT + 10):

@@ -1,4 +1,4 @@
-"""Who holds which lock, who waits for it and who is next, as the pages say. Knows of no service."""
+"""Tracks who holds each lock, who waits and who is next, as the manual specifies. It sends no requests."""
 from collections.abc import Iterable
 from copy import deepcopy
 from dataclasses import dataclass, field
@@ -6,16 +6,16 @@ from dataclasses import dataclass, field
 
 @dataclass(frozen=True)
 class Want:
-    """One lock of an acquire."""
+    """Describes one lock of an acquire."""
 
     name: str
     shared: bool = False
-    limit: int = 0  # 0: none.
+    limit: int = 0  # 0 means that there is no limit.
 
 
 @dataclass(frozen=True)
 class Ask:
-    """An acquire of one lock, or of several, all or none."""
+    """Describes an acquire of one lock, or of several locks atomically."""
 
     session: str
     wants: tuple[Want, ...]
@@ -39,7 +39,7 @@ class Hold:
 class Lock:
     holds: list[Hold] = field(default_factory=list)
     queue: list[Ask] = field(default_factory=list)
-    last: tuple[str, int, str] | None = None  # Session, token and reason of the last release.
+    last: tuple[str, int, str] | None = None  # This holds the session, token and reason of the last release.
     delayed: bool = False
 
     def hold(self, session: str) -> Hold | None:
@@ -63,7 +63,7 @@ class Session:
 
 
 class Locks:
-    """Each method is one command: it returns the events that watchers see of it."""
+    """Holds all locks and sessions. Its methods follow the commands of the state machine."""
 
     def __init__(self) -> None:
         self.locks: dict[str, Lock] = {}
@@ -79,19 +79,19 @@ class Locks:
         return [name for name, lock in self.locks.items() if lock.waits(session)]
 
     def limit(self, name: str) -> int | None:
-        """That of those who share the lock or wait to; None where nobody does."""
+        """Returns the limit set by the sessions that share the lock or wait to share it, or None."""
         lock = self.lock(name)
         wants = [hold.want for hold in lock.holds] + [ask.want(name) for ask in lock.queue]
         return next((want.limit for want in wants if want.shared), None)
 
     def has_all(self, ask: Ask) -> int:
-        """The token under which the session holds just what it asks for, by one grant; or 0."""
+        """Returns the token if one grant gave the session all the requested locks, and otherwise 0."""
         holds = [self.lock(want.name).hold(ask.session) for want in ask.wants]
         tokens = {hold.token if hold else 0 for hold in holds}
         return tokens.pop() if len(tokens) == 1 else 0
 
     def refusals(self, ask: Ask) -> set[str]:
-        """Each reason for which an acquire can never be; any of them will do as an answer."""
+        """Returns each reason why the acquire can never succeed. The response may give any of them."""
         if ask.session not in self.sessions:
             return {'session-not-found'}
         codes = set()
@@ -110,7 +110,7 @@ class Locks:
         return codes
 
     def is_free(self, ask: Ask) -> bool:
-        """Whether an acquire that comes now need not wait."""
+        """Returns whether the acquire would be granted without waiting."""
         return all(not self.lock(want.name).queue and self.lock(want.name).has_room(want)
                    for want in ask.wants)
 
@@ -126,7 +126,7 @@ class Locks:
             self.lock(want.name).queue.append(ask)
 
     def serve(self, token: int) -> list[Ask]:
-        """Grants what has come to the front of each of its queues, until nothing more can be."""
+        """Grants each acquire that is first in all of its queues, until no more can be granted."""
         granted = []
         while ask := self.next_one():
             self.leave(ask)
@@ -155,7 +155,7 @@ class Locks:
         return hold
 
     def let_go_of_all(self, session: str, reason: str) -> list[tuple[str, Hold]]:
-        """What the end of a session does."""
+        """Applies the end of a session, and returns the holds that it releases."""
         for name in self.awaited(session):
             waiting = self.lock(name).waits(session)
             if waiting:
@@ -164,7 +164,7 @@ class Locks:
         return [(name, self.let_go(name, session, reason)) for name in self.held(session)]
 
     def ended_with_locks(self, sessions: Iterable[str]) -> list[str]:
-        """Those of them that go now, for they have and await nothing any more."""
+        """Removes and returns the sessions that end now, because they hold and await no lock."""
         gone = [session for session in sessions
                 if session in self.sessions and self.sessions[session].ends_with_locks
                 and not self.held(session) and not self.awaited(session)]
@@ -173,7 +173,8 @@ class Locks:
         return gone
 
     def never_ends(self, ask: Ask) -> bool:
-        """Whether it would wait for itself: though who waits for nothing lets go of everything."""
+        """Returns whether the acquire would deadlock, even if every session that is not waiting released all.
+        """
         then = deepcopy(self)
         then.enqueue(ask)
         for lock in then.locks.values():

@@ -1,4 +1,4 @@
-"""Clients that want the same keys and lock at once: is there one order in which each saw the truth?"""
+"""Checks that concurrent clients of the same keys and lock see a linearizable history."""
 import random
 import threading
 import time
@@ -23,14 +23,14 @@ FOREVER = 1 << 60
 
 @dataclass(frozen=True)
 class Act:
-    """What a client did to a key and saw of it, and when by the clock that they share."""
+    """Records what a client did to a key and saw of it, and when, by the clock that the clients share."""
 
     began: float
     ended: float
     key: str
-    wrote: str  # The value; '-' for a deletion, empty where nothing was written.
-    revision: int  # Of the change that was made, or that was seen; 0: there was no such key.
-    header: int  # `Gavel-Revision` of a read; 0: it was none.
+    wrote: str  # This is the value, '-' for a deletion, or empty if nothing was written.
+    revision: int  # This is the revision that was written or read, or 0 if the key did not exist.
+    header: int  # This is the `Gavel-Revision` of a read, or 0 for a write.
     said: str
 
 
@@ -44,7 +44,7 @@ class Held:
 
 @dataclass(frozen=True)
 class Past:
-    """One change of a key or of the lock, as a watcher saw it."""
+    """Records one change of a key or of the lock, as a watcher saw it."""
 
     revision: int
     value: str
@@ -52,7 +52,7 @@ class Past:
 
 @dataclass
 class Rivals:
-    """The one lock has one holder, or two that share it."""
+    """Runs the clients. Their lock has one holder, or two that share it."""
 
     client: Client
     root: str
@@ -71,7 +71,7 @@ class Rivals:
             watcher.finish(int(last.json['revision']))
         finally:
             watcher.stop()
-        # What they differ in tells itself; the last requests do not.
+        # The checks below describe their own failures, so the last requests would not help.
         self.client.journal.clear()
         pasts = {name: past_of(name, watcher.groups) for name in [*self.keys(), self.lock()]}
         check_writes(self.acts, {key: pasts[key] for key in self.keys()})
@@ -154,7 +154,7 @@ class Rivals:
                  lambda answer: int(answer.json.get('revision', 0)))
 
     def move(self, chance: random.Random, number: int) -> None:
-        """Both keys at one revision."""
+        """Writes both keys at one revision."""
         value = f'{number} {chance.getrandbits(60):x}'
         then = [{'put': {'key': key, 'value': value}} for key in self.keys()]
         began = time.monotonic()
@@ -165,7 +165,7 @@ class Rivals:
                                  0, f'a transaction: {answer}'))
 
     def hold(self, session: str) -> None:
-        """The lock, and a write that rests on it."""
+        """Acquires the lock, and makes a write that it fences."""
         name = self.lock()
         body = {'session': session} | ({'limit': self.limit} if self.limit > 1 else {})
         asked = time.monotonic()
@@ -183,13 +183,13 @@ class Rivals:
         self.holds.append(Held(asked, began, ended, token))
 
     def look(self) -> None:
-        """Who holds the lock."""
+        """Reads who holds the lock."""
         self.act(self.lock(), '', Request('GET', f'/v1/locks/{path(self.lock())}'),
                  lambda answer: sum(int(holder['token']) for holder in answer.json['holders']))
 
 
 def past_of(name: str, groups: list[tuple[int, list[Event]]]) -> list[Past]:
-    """Who gets a lock by the command that frees it comes behind who had it."""
+    """Returns the changes of one name. If one command releases and grants a lock, the grant counts."""
     past = []
     for revision, events in groups:
         mine = [event for event in events if name in (event.get('key'), event.get('lock'))]
@@ -210,8 +210,8 @@ def check_writes(acts: list[Act], pasts: dict[str, list[Past]]) -> None:
 
 
 def check_order(acts: list[Act], pasts: dict[str, list[Past]]) -> None:
-    """Each act gets the earliest place that it may have; if one has none, there is no such order."""
-    placed: list[tuple[float, int, Act]] = []  # When it ended, and its place.
+    """Gives each operation its earliest possible place. If one has none, the history is not linearizable."""
+    placed: list[tuple[float, int, Act]] = []  # Each item holds the end time and the place of an operation.
     for act in sorted(acts, key=lambda act: act.began):
         before = [(place, other) for ended, place, other in placed if ended < act.began]
         floor, last = max(before, key=lambda each: each[0], default=(0, act))
@@ -225,7 +225,7 @@ def check_order(acts: list[Act], pasts: dict[str, list[Past]]) -> None:
 
 
 def check_headers(acts: list[Act], pasts: dict[str, list[Past]]) -> None:
-    """A watch that begins behind the revision of a read misses nothing."""
+    """A watch that starts after the revision of a read misses nothing."""
     for act in acts:
         if act.header:
             last = max((end for _, end in spans(act, pasts[act.key])), default=0)
@@ -234,7 +234,7 @@ def check_headers(acts: list[Act], pasts: dict[str, list[Past]]) -> None:
 
 
 def spans(act: Act, past: list[Past]) -> list[tuple[int, int]]:
-    """When the key was as the act saw it: from a revision up to another one."""
+    """Returns the ranges of revisions in which the key was as the operation saw it."""
     ends = [change.revision for change in past[1:]] + [FOREVER]
     there = [(change.revision, end, change.value) for change, end in zip(past, ends)]
     if act.revision:

@@ -1,4 +1,4 @@
-"""All that keys are and were, by revision, and how the service shows it."""
+"""Stores all present and past values of keys by revision, and checks how the API shows them."""
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -11,7 +11,7 @@ PATCH = 'for two JSON values of at most 256 KiB together a JSON Patch (RFC 6902)
 
 @dataclass(frozen=True)
 class Change:
-    """What a revision made of a key: a value, or none."""
+    """Records what a revision did to a key. A deletion has no value."""
 
     revision: int
     version: int
@@ -24,7 +24,7 @@ class Change:
 
 @dataclass
 class Store:
-    """All changes of all keys. Keeps nothing short: who uses it stays within what members keep."""
+    """Holds all changes of all keys. It never compacts, so a model must stay within the members' history."""
 
     past: dict[str, list[Change]] = field(default_factory=dict)
     newest: int = 0
@@ -62,7 +62,7 @@ class Store:
 
 
 def fields(key: str, change: Change) -> dict[str, Any]:
-    """What an item has beside its value."""
+    """Returns the fields of an item, apart from its value."""
     named = {'key': key, 'create_revision': change.created, 'revision': change.revision,
              'version': change.version, 'author': change.author, 'reason': change.reason,
              'content_type': change.value.content_type if change.value else None}
@@ -82,7 +82,7 @@ def check_item(key: str, change: Change, plain: Any, raw: Any, keys_only: bool =
 
 
 def alike(one: Any, other: Any) -> bool:
-    """Equal JSON, numbers compared as numbers."""
+    """Returns whether two JSON values are equal. Numbers are compared by value."""
     if isinstance(one, dict) and isinstance(other, dict):
         return one.keys() == other.keys() and all(alike(one[name], other[name]) for name in one)
     if isinstance(one, list) and isinstance(other, list):
@@ -91,7 +91,7 @@ def alike(one: Any, other: Any) -> bool:
 
 
 def patched(document: Any, patch: list[dict[str, Any]]) -> Any:
-    """RFC 6902, as far as a difference needs it."""
+    """Applies a JSON Patch (RFC 6902), with only the operations that a difference uses."""
     holder = {'': document}
     for step in patch:
         at: Any = holder

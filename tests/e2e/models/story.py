@@ -1,4 +1,4 @@
-"""A round of one model: its steps, who watches meanwhile, and the smallest part of it that still differs."""
+"""Plays one round of a model with its watchers, and shrinks a failing round to its smallest form."""
 import itertools
 import random
 import re
@@ -17,14 +17,14 @@ from e2e.models.watches import Watcher, compare
 
 MODELS: dict[str, type[Model]] = {'keys': ManyKeys, 'locks': LockUsers}
 SHOWN_OF_SMALLEST = 40
-TRIES_OF_RIVALS = 5  # What they see hangs on who comes first.
-REPEATED = re.compile(r'(%..%..|.)\1{60,}')  # Names and reasons of the longest kind.
+TRIES_OF_RIVALS = 5  # What concurrent clients see depends on their timing.
+REPEATED = re.compile(r'(%..%..|.)\1{60,}')  # This matches names and reasons of the maximum length.
 ROUNDS = itertools.count(1)
 
 
 @dataclass(frozen=True)
 class Round:
-    """The same again, but for revisions and times, wherever it is played."""
+    """A round is reproducible on any cluster, apart from revisions and times."""
 
     kind: str
     seed: int
@@ -34,7 +34,7 @@ class Round:
 
 @dataclass(frozen=True)
 class Story:
-    """How a round differed from its model."""
+    """Describes how a round differed from its model."""
 
     of: Round
     difference: Difference
@@ -49,7 +49,7 @@ class Story:
 
 def play(ports: list[int], of: Round, disturbed: bool = False, shown: int = SHOWN,
          lie: Lie | None = None) -> Story | None:
-    """Nothing, if all was as the model had it."""
+    """Plays a round. Returns None if every response matched the model."""
     client = Client(ports, of.seed, disturbed, shown)
     if lie:
         client.altered = lie.answer
@@ -92,7 +92,7 @@ def play(ports: list[int], of: Round, disturbed: bool = False, shown: int = SHOW
 
 
 def smallest(ports: list[int], story: Story, until: float, lie: Lie | None = None) -> Story | None:
-    """Leaves out whatever can be. None when it does not come again while all members are well."""
+    """Omits as many steps as possible. Returns None if the difference does not recur on healthy members."""
 
     def again(steps: tuple[int, ...]) -> Story | None:
         of = Round(story.of.kind, story.of.seed, steps, story.of.without)

@@ -15,7 +15,7 @@ from support.cluster import Cluster
 
 CLIENTS = ['keys', 'locks', 'keys', 'locks', 'rivals', 'leases']
 ROUNDS_OF_A_LIE = 50
-CALM = 0.4  # The share of the operations that run without faults.
+CALM = 0.4  # This share of the operations runs without faults.
 SHRINKING_S = 20
 
 
@@ -24,7 +24,7 @@ def ports_of(cluster: Cluster) -> list[int]:
 
 
 class Campaign:
-    """Several clients play rounds side by side, until enough was asked or one saw a difference."""
+    """Runs rounds on several clients in parallel, until enough operations are done or one differs."""
 
     def __init__(self, cluster: Cluster, seed: int) -> None:
         self.ports = ports_of(cluster)
@@ -86,7 +86,7 @@ def test_members_respond_as_the_models_predict(run):
 
 
 def is_noticed(ports: list[int], which: int) -> bool:
-    """A round with the lie must differ from the model, and not in the way that the honest round does."""
+    """A round with the wrong response must differ from the model, and not as the unchanged round does."""
     for number in range(ROUNDS_OF_A_LIE):
         lie = lies()[which]
         of = draw_round(random.Random(f'1 {which} {number}'), lie.kind, (), 40)

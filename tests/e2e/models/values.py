@@ -1,4 +1,4 @@
-"""Values and names of many kinds, and the JSON that the members make of them."""
+"""Generates many kinds of values and names, and predicts the JSON in which members return them."""
 import base64
 import json
 import random
@@ -12,7 +12,7 @@ BYTES = 'application/octet-stream'
 JSON = 'application/json'
 VALUE_MAX = 1 << 20
 LEVELS_MAX = 512
-sys.setrecursionlimit(20 * LEVELS_MAX)  # Some functions here call themselves for each level.
+sys.setrecursionlimit(20 * LEVELS_MAX)  # Some functions here recurse once for each level of nesting.
 
 NUMBERS = ['0', '-0', '7', '1.0', '1e2', '1E+2', '0.1e-7', '-9223372036854775808',
            '18446744073709551615', '18446744073709551617', '1e400', '0.1',
@@ -36,20 +36,20 @@ class Value:
 
 
 class Written(str):
-    """A number as it is written, or JSON that goes into a body as it is."""
+    """Holds a number as it was written, or JSON that goes into a body verbatim."""
 
 
 Members = list[tuple[str, Any]]
 
 
 def exact(text: bytes) -> Any:
-    """JSON in which `1` and `1.0` differ, and a member that is there twice stays so."""
+    """Parses JSON so that `1` and `1.0` differ, and duplicate members are kept."""
     return json.loads(text.decode(), parse_int=Written, parse_float=Written,
                       object_pairs_hook=lambda pairs: ('object', pairs))
 
 
 def has_twins(parsed: Any) -> bool:
-    """Whether an object in it, as exact() read it, has a member twice."""
+    """Returns whether any object in a result of exact() has a duplicate member."""
     if isinstance(parsed, tuple):
         names = [name for name, _ in parsed[1]]
         return len(set(names)) < len(names) or any(has_twins(value) for _, value in parsed[1])
@@ -57,7 +57,7 @@ def has_twins(parsed: Any) -> bool:
 
 
 def member(parsed: Any, name: str) -> Any:
-    """Of an object that exact() read."""
+    """Returns a member of an object that exact() has parsed."""
     return dict(parsed[1]).get(name)
 
 
@@ -73,7 +73,7 @@ def render(value: object) -> str:
 
 
 def shown(value: Value) -> dict[str, Any]:
-    """As lists, events and transactions show it, read by exact()."""
+    """Returns the value as lists, events and transactions show it, parsed by exact()."""
     if value.is_json:
         return {'value': exact(value.data)}
     try:
@@ -83,7 +83,7 @@ def shown(value: Value) -> dict[str, Any]:
 
 
 def compact(data: bytes) -> bytes:
-    """Without the blanks between the tokens."""
+    """Removes the whitespace between JSON tokens."""
     return re.sub(rb'("(?:[^"\\]|\\.)*")|[ \t\r\n]+', lambda match: match[1] or b'', data)
 
 
@@ -127,7 +127,8 @@ def draw_value(chance: random.Random) -> Value:
 
 
 def names_below(root: str) -> list[str]:
-    """Neighbours in the order of bytes, each kind of character, the longest name there may be."""
+    """Returns names that are adjacent in byte order, names with each kind of character, and a longest name.
+    """
     ends = ['a', 'a-b', 'a/b', 'a/b/c', 'a0', 'x y+%41?#&;="', 'é', '\uffff', '😀/\xa0', '...']
     full = root + 'é' * ((400 - len(root)) // 2)
     return [root + end for end in ends] + [full + 'z' * (400 - len(full.encode()))]

@@ -1,4 +1,4 @@
-"""A model of watches: a watcher that moves between members sees each change once, in order, whole."""
+"""Models watches: a watcher that moves between members sees each revision once, complete and in order."""
 import json
 import random
 import threading
@@ -18,13 +18,13 @@ POLLED = 'at once when there is something behind `since`, else with the next cha
 
 
 class Watcher:
-    """Takes some events at one member, goes away, and resumes at another one."""
+    """Reads some events from one member, disconnects, and resumes at another member."""
 
     def __init__(self, ports: list[int], query: str, since: int | None, seed: str,
                  names: list[str] | None = None) -> None:
         self.ports = ports
         self.query = query
-        self.names = names  # The keys that it asks for, when it does not ask for all.
+        self.names = names  # These are the watched keys, or None for all keys.
         self.chance = random.Random(seed)
         self.position = '' if since is None else str(since)
         self.groups: list[tuple[int, list[Event]]] = []
@@ -56,7 +56,7 @@ class Watcher:
         return self.is_stopped or 0 < self.until <= self.seen()
 
     def follow(self) -> None:
-        """One connection, for as long as it happens to last."""
+        """Follows the watch over one connection, for a random time."""
         self.connection = connection = Connection(self.chance.choice(self.ports), ANSWER_MAX_S)
         try:
             if not self.position:
@@ -88,7 +88,8 @@ class Watcher:
                 return
 
     def take(self, connection: Connection, query: str, headers: dict[str, str]) -> None:
-        """Ends in the middle of a revision, too: what came of it without an id comes again."""
+        """Reads a stream, and may disconnect within a revision. Events without an id must then arrive again.
+        """
         left = self.chance.choice([1, 5, 30, 200])
         connection.socket.settimeout(ANSWER_MAX_S)
         connection.socket.sendall(Request('GET', f'/v1/watch?{query}', headers).encoded())
@@ -120,7 +121,7 @@ class Watcher:
                 return
 
     def events(self, connection: Connection) -> Iterator[tuple[str, str, str]]:
-        """Name, data and id of each; ends with the connection."""
+        """Yields the name, data and id of each event, until the connection closes."""
         fields: dict[str, str] = {}
         while line := connection.stream.readline():
             if line == b'\n':
@@ -141,16 +142,16 @@ class Watcher:
         return self.names is None or event.get('key') in self.names
 
     def stop(self) -> None:
-        """Whatever it has seen."""
+        """Stops the watcher, however far it has got."""
         self.is_stopped = True
         if self.connection:
             self.connection.wake()
 
     def finish(self, newest: int) -> None:
-        """Waits until it has seen that revision."""
+        """Waits until the watcher has seen this revision."""
         self.until = newest
         if self.is_done() and self.connection:
-            # Nothing more would come that wakes it.
+            # No further event would wake the thread.
             self.connection.wake()
         self.thread.join(PATIENCE_S)
         if self.trouble:
@@ -159,14 +160,14 @@ class Watcher:
 
 
 def normal(plain: Event, raw: Any) -> Event:
-    """With the value as it was written, and without the time, which no model knows."""
+    """Returns the event with its value as written, and without its time, which no model can predict."""
     expect('time' in plain or 'snapshot' in plain, 'a time', plain, 'a change has its time')
     plain = {field: value for field, value in plain.items() if field != 'time'}
     return plain | ({'value': member(raw, 'value')} if 'value' in plain else {})
 
 
 def change(there: dict[str, Event], event: Event) -> None:
-    """What is there once this has happened, too."""
+    """Applies the event to the watcher's view of the current state."""
     name = event.get('key') or f'{event["lock"]} {event["session"]}'
     if event['event'] == 'put' or event.get('change') == 'acquired':
         there[name] = {field: value for field, value in event.items() if field != 'snapshot'}
@@ -179,7 +180,11 @@ def in_order(events: list[Event]) -> list[str]:
 
 
 def compare(expected: list[Told], whole: Watcher, later: list[Watcher]) -> None:
-    """One watcher saw it all, and so tells the revisions that no answer told; the others began later."""
+    """Compares what the watchers saw with the expected events.
+
+    The first watcher saw everything, so it supplies the revisions that no response reported. The others
+    started later.
+    """
     known = whole.groups
     for (said, events), (revision, got) in zip(expected, known):
         wanted = [{**event, 'revision': revision if said is None else said} for event in events]

@@ -1,1 +1,1 @@
-"""Requests generated from the OpenAPI document."""
+"""These tests send requests that are generated from the OpenAPI document."""

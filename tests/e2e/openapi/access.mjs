@@ -1,7 +1,7 @@
-// Switches access control on, so that the second half of the requests meets it.
+// Enables access control for the second half of the requests.
 import {call, carry} from './http.mjs';
 
-// What the requests must leave alone, or their own token would end.
+// The requests must not change these, or they would revoke their own token.
 export const own = {identity: 'driver', policy: 'operators', token: ''};
 
 /**
@@ -31,7 +31,7 @@ export async function switchOn(socket) {
 }
 
 /**
- * The answer to a stream whose token is revoked while it is open.
+ * Returns the response to a stream whose token is revoked while it is open.
  * @param {string} socket
  * @param {string} endpoint
  * @param {{method: string, target: string}} request

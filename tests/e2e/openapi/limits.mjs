@@ -1,5 +1,5 @@
-// Requests at a limit or just beyond it that are refused, and must not reach the members' log: what they
-// could not read there would end them all.
+// These requests are at or just beyond a limit, and are rejected. They must not reach the replicated log,
+// because an entry that the members cannot decode would stop all of them.
 import {partsMax, peerAddress} from './unsaid.mjs';
 
 /**
@@ -16,7 +16,7 @@ const unfitPut = {put: {key: 'limits/a', value: 'x'}};
 const holds = {key: 'never/there', exists: false};
 const get = {get: {key: 'limits/a'}};
 
-// It may have been done before: so it is proposed all the same, in another form.
+// This may be a retry of an executed write, so it is still proposed, in another form.
 /** @type {(body: object) => Case} */
 const transaction = body => ({
     id: 'transact', what: 'as many parts as there may be, and a value that does not fit', status: 422,

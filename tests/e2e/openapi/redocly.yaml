@@ -1,8 +1,8 @@
-# The rules that docs/openapi.yaml is held to; lint.mjs carries them out.
+# lint.mjs checks docs/openapi.yaml against these rules.
 extends:
   - recommended-strict
 rules:
-  # Nothing is licensed to anybody yet.
+  # No licence has been chosen yet.
   info-license: off
   info-license-strict: off
   component-name-unique: error
@@ -13,7 +13,7 @@ rules:
   operation-singular-tag: error
   operation-tag-defined: error
   parameter-description: error
-  # What every answer carries.
+  # Every response carries these headers.
   response-contains-header:
     severity: error
     names:

@@ -1,1 +1,1 @@
-"""Bootstrap, outages, backups and rolling restarts."""
+"""These tests cover bootstrap, outages, backups and rolling restarts."""

@@ -1,4 +1,4 @@
-"""`gavel` and other programs, as an operator starts them."""
+"""Runs `gavel` and other programs as an operator does."""
 import contextlib
 import os
 import subprocess
@@ -22,7 +22,7 @@ class Said:
 
 
 def gavel_at(cluster: Cluster, ports: Sequence[int] = ()) -> list[str]:
-    """Without ports it asks all members."""
+    """Returns the command for these ports, or by default for all members."""
     ports = ports or [member.port for member in cluster.members]
     return [str(cluster.run.programs / 'gavel'), *(f'--endpoint=127.0.0.1:{port}' for port in ports)]
 

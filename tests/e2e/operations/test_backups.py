@@ -1,4 +1,4 @@
-"""Backups on a schedule, and the way back from one."""
+"""These tests take scheduled backups, and restore a cluster from one."""
 import json
 import subprocess
 from pathlib import Path
@@ -23,7 +23,7 @@ def names_in(shelf: Path) -> set[str]:
     return {each.name for each in shelf.iterdir()}
 
 
-def test_only_a_whole_backup_replaces_the_oldest_ones(run: Run) -> None:
+def test_only_a_complete_backup_replaces_the_oldest_ones(run: Run) -> None:
     oldest, old = 'gavel-20200101T000000Z.backup', 'gavel-20200102T000000Z.backup'
     future = 'gavel-29990101T000000Z.backup'
     foreign = {'gavel.backup', f'{oldest}.gz', 'gavel-20201301T000000Z.backup'}
@@ -41,7 +41,7 @@ def test_only_a_whole_backup_replaces_the_oldest_ones(run: Run) -> None:
                    lambda: cluster.members[0].metric('gavel_last_backup_timestamp_seconds'))
 
 
-def test_a_schedule_that_starts_again_waits_for_its_time(run: Run) -> None:
+def test_a_restarted_schedule_waits_for_its_next_time(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         cluster.start()
         shelf = shelf_of(cluster, 'gavel-20200101T000000Z.backup')
@@ -70,7 +70,8 @@ def test_a_scheduled_backup_outlasts_an_outage_and_restores_the_cluster(run: Run
         for member in cluster.members:
             member.kill()
         backups = sorted(shelf.glob('gavel-*.backup'))
-        assert 2 <= len(backups) <= 3  # It may have been ended between a backup and the removal.
+        # The schedule may have been stopped between a backup and the removal of the oldest.
+        assert 2 <= len(backups) <= 3
 
         first = cluster.make_member()
         recover = [str(run.programs / 'gaveld'), 'recover', f'--backup={backups[-1]}']
@@ -86,7 +87,7 @@ def test_a_scheduled_backup_outlasts_an_outage_and_restores_the_cluster(run: Run
         cluster.expect_whole()
 
 
-def test_a_lock_that_a_recovery_closes_tells_for_how_long(run: Run) -> None:
+def test_a_lock_that_a_recovery_delays_reports_the_remaining_time(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         survivor = cluster.members[0]

@@ -1,4 +1,4 @@
-"""Bootstrap: directories that give way to other options, and one list for all."""
+"""These tests cover when bootstrap reinitialises a data directory, and one member list for all hosts."""
 import os
 import shutil
 import signal
@@ -44,12 +44,12 @@ def remove(cluster: Cluster, member: Member) -> None:
 
 
 @pytest.mark.smoke
-def test_lone_members_that_nobody_wrote_to_found_a_cluster(run: Run) -> None:
+def test_unused_single_members_can_bootstrap_a_cluster(run: Run) -> None:
     with Cluster(run) as cluster:
         for member, stop in zip(cluster.members, (signal.SIGTERM, signal.SIGKILL, signal.SIGTERM)):
             run_alone(member, lambda alone: alone.ask('GET', '/v1/config/a'), stop)
             assert is_dispensable(member)
-        # A start that was cut short after it had given its directory up.
+        # This simulates a start that was interrupted after it had discarded its directory.
         (cluster.members[2].directory / 'log').rename(cluster.members[2].directory / '.discarded-log')
         cluster.start()
         cluster.expect_whole()
@@ -58,14 +58,14 @@ def test_lone_members_that_nobody_wrote_to_found_a_cluster(run: Run) -> None:
         assert not any(is_dispensable(member) for member in cluster.members)
 
 
-def test_whatever_a_client_wrote_keeps_a_directory(run: Run) -> None:
+def test_any_write_of_a_client_protects_a_directory(run: Run) -> None:
     uses = [[('PUT', '/v1/config/a', b'1')],
             [('PUT', '/v1/config/a', b'1'), ('DELETE', '/v1/config/a', b'')],
             [('POST', '/v1/sessions', b'{"ttl": "1h"}')],
             [('PUT', '/v1/quotas', b'{"keys": 5}')],
             [('POST', '/v1/members', b'{"name": "n9", "peer_address": "127.0.0.1:9"}')]]
     for requests in uses:
-        # After a kill the write stands only in the log, after a stop in the state.
+        # After a kill the write is only in the log, and after a shutdown it is in the state.
         for stop in (signal.SIGKILL, signal.SIGTERM):
             with Cluster(run) as cluster:
                 member = cluster.members[0]
@@ -83,7 +83,7 @@ def test_whatever_a_client_wrote_keeps_a_directory(run: Run) -> None:
                 assert member.log().count('To keep its data') == 2
 
 
-def test_a_founder_that_has_met_nobody_takes_a_corrected_list(run: Run) -> None:
+def test_an_initial_member_that_has_reached_no_peer_accepts_a_corrected_list(run: Run) -> None:
     with Cluster(run) as cluster:
         first, _, third = cluster.members
         right = first.options
@@ -92,7 +92,7 @@ def test_a_founder_that_has_met_nobody_takes_a_corrected_list(run: Run) -> None:
         assert first.comes_to('/livez')
         first.stop()
 
-        # Without a list it does not become a cluster of one.
+        # Without a list, it does not become a single-member cluster.
         first.options = ['--alpha=8']
         first.start()
         assert first.wait() == 1
@@ -100,7 +100,7 @@ def test_a_founder_that_has_met_nobody_takes_a_corrected_list(run: Run) -> None:
         cluster.start()
 
 
-def test_founders_that_have_met_give_way_only_to_a_new_list(run: Run) -> None:
+def test_initial_members_that_have_connected_are_reinitialised_only_for_a_new_list(run: Run) -> None:
     with Cluster(run) as cluster:
         first, second, third = cluster.members
         [right] = first.options
@@ -118,7 +118,7 @@ def test_founders_that_have_met_give_way_only_to_a_new_list(run: Run) -> None:
         cluster.start()
 
 
-def test_founders_that_all_had_one_mistyped_address_take_the_right_list(run: Run) -> None:
+def test_initial_members_that_all_had_one_mistyped_address_accept_the_corrected_list(run: Run) -> None:
     with Cluster(run) as cluster:
         third = cluster.members[2]
         [right] = third.options
@@ -132,7 +132,7 @@ def test_founders_that_all_had_one_mistyped_address_take_the_right_list(run: Run
         cluster.start()
 
 
-def test_nobody_with_the_list_joins_a_host_that_is_still_alone(run: Run) -> None:
+def test_a_member_with_the_initial_list_never_joins_a_single_member_cluster(run: Run) -> None:
     with Cluster(run) as cluster:
         join_each_other(cluster)
         first, second, _ = cluster.members
@@ -151,7 +151,7 @@ def test_nobody_with_the_list_joins_a_host_that_is_still_alone(run: Run) -> None
         assert [member.status()['member_id'] for member in cluster.members] == [1, 2, 3, 4]
 
 
-def test_a_lone_member_with_join_serves_alone_only_where_nobody_answers(run: Run) -> None:
+def test_a_single_member_with_join_serves_alone_only_if_no_other_host_responds(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         used, unused = cluster.make_member(), cluster.make_member()
         run_alone(used, lambda alone: alone.ask('PUT', '/v1/config/a', b'1'))
@@ -170,7 +170,7 @@ def test_a_lone_member_with_join_serves_alone_only_where_nobody_answers(run: Run
         assert unused.serves() and unused.status()['member_id'] == 2
 
 
-def test_unused_hosts_with_one_join_become_one_cluster(run: Run) -> None:
+def test_unused_hosts_with_the_same_join_option_become_one_cluster(run: Run) -> None:
     for host, first_name in (('127.0.0.1', None), ('localhost', None), ('127.0.0.1', 'default')):
         with Cluster(run) as cluster:
             for member in cluster.members:
@@ -182,7 +182,7 @@ def test_unused_hosts_with_one_join_become_one_cluster(run: Run) -> None:
             assert len({member.status()['cluster_id'] for member in cluster.members}) == 1
 
 
-def test_a_start_that_reached_nobody_at_join_may_still_found(run: Run) -> None:
+def test_a_member_that_reached_no_host_at_join_can_still_bootstrap(run: Run) -> None:
     with Cluster(run) as cluster:
         member = cluster.members[1]
         options, member.options = member.options, [f'--join=http://127.0.0.1:{cluster.members[0].port}']
@@ -194,7 +194,7 @@ def test_a_start_that_reached_nobody_at_join_may_still_found(run: Run) -> None:
         cluster.start()
 
 
-def test_with_one_list_founders_found_and_a_lost_one_joins(run: Run) -> None:
+def test_with_one_list_initial_members_bootstrap_and_a_wiped_one_joins(run: Run) -> None:
     with Cluster(run) as cluster:
         join_each_other(cluster)
         cluster.start()
@@ -202,7 +202,7 @@ def test_with_one_list_founders_found_and_a_lost_one_joins(run: Run) -> None:
         lost = cluster.members[2]
         lost.kill()
         shutil.rmtree(lost.directory)
-        # It may have led. The next test has a founder that starts while nobody is ready.
+        # It may have been the leader. The next test starts an initial member while no other is ready.
         cluster.write('after')
         assert all(member.serves() for member in cluster.members[:2])
 
@@ -217,7 +217,7 @@ def test_with_one_list_founders_found_and_a_lost_one_joins(run: Run) -> None:
         cluster.expect_whole()
 
 
-def test_a_lost_founder_joins_though_it_reached_nobody_at_its_start(run: Run) -> None:
+def test_a_wiped_initial_member_joins_although_it_reached_no_host_at_its_start(run: Run) -> None:
     with Cluster(run) as cluster:
         join_each_other(cluster)
         cluster.start()
@@ -237,7 +237,7 @@ def test_a_lost_founder_joins_though_it_reached_nobody_at_its_start(run: Run) ->
         cluster.expect_whole()
 
 
-def test_the_check_judges_options_beside_the_member_that_runs(run: Run) -> None:
+def test_check_config_validates_options_while_the_member_is_running(run: Run) -> None:
     with Cluster(run) as cluster:
         member = cluster.members[0]
         assert check(member, '--name=n1', *member.options) == (0, '') and not member.directory.exists()

@@ -1,4 +1,4 @@
-"""What an operator is told when something is wrong, and how soon."""
+"""These tests check what an operator is told when something is wrong, and how soon."""
 import json
 import re
 import shutil
@@ -36,7 +36,7 @@ def test_the_lag_of_a_dead_or_frozen_member_grows(run: Run) -> None:
 
 
 @pytest.mark.smoke
-def test_the_loss_of_the_majority_is_told_soon_and_logged(run: Run) -> None:
+def test_a_lost_quorum_is_reported_soon_and_logged(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         left, *lost = cluster.members
@@ -63,7 +63,7 @@ def test_the_loss_of_the_majority_is_told_soon_and_logged(run: Run) -> None:
         assert left.ask('GET', '/v1/config/key').status == 404
 
 
-def test_the_doctor_names_the_founder_that_never_came(run: Run) -> None:
+def test_the_doctor_names_an_initial_member_that_never_started(run: Run) -> None:
     with Cluster(run) as cluster:
         for member in cluster.members[:2]:
             member.start()
@@ -98,7 +98,7 @@ def test_the_doctor_names_the_founder_that_never_came(run: Run) -> None:
         assert 'too few voters remain for a quorum' in said.out, said
 
 
-def test_the_doctor_asks_a_member_that_only_another_one_names(run: Run) -> None:
+def test_the_doctor_queries_a_member_that_only_another_member_lists(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         asked, other, lost = cluster.members
@@ -134,7 +134,7 @@ def test_a_member_joins_in_the_role_that_it_was_added_with(run: Run) -> None:
         await_that('only the last two vote', lambda: roles() == [learner, voter, voter])
 
 
-def test_changes_of_members_and_lapsed_locks_are_logged(run: Run) -> None:
+def test_membership_changes_and_expired_locks_are_logged(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         first = cluster.members[0]
@@ -150,7 +150,7 @@ def test_changes_of_members_and_lapsed_locks_are_logged(run: Run) -> None:
             re.search('lock=deploy .*event=lock-expired', member.log()) for member in cluster.members))
 
 
-def test_the_port_for_members_says_what_it_is(run: Run) -> None:
+def test_the_peer_port_identifies_itself_to_a_client(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         cluster.start()
         for words in (['get', 'key'], ['put', 'key', 'value'], ['watch', ''], ['status']):
@@ -159,7 +159,7 @@ def test_the_port_for_members_says_what_it_is(run: Run) -> None:
             assert said.seconds < 5 and 'may have been applied' not in said.err, said
 
 
-def test_a_member_that_waits_to_join_keeps_to_the_format_of_its_log(run: Run) -> None:
+def test_a_member_that_waits_to_join_uses_its_log_format(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         newcomer = cluster.add()
         newcomer.log_format = 'json'
@@ -169,7 +169,7 @@ def test_a_member_that_waits_to_join_keeps_to_the_format_of_its_log(run: Run) ->
         assert line['event'] == 'startup-notice' and line['detail'].startswith('waiting to join through')
 
 
-def test_a_reload_names_what_it_does_not_take_over(run: Run) -> None:
+def test_a_reload_names_the_options_that_need_a_restart(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         member, config = cluster.members[0], cluster.folder / 'gaveld.toml'
         config.write_text('max-waits = 5\n')
@@ -181,7 +181,7 @@ def test_a_reload_names_what_it_does_not_take_over(run: Run) -> None:
         assert member.log().count('event=restart-required') == 1 and 'log_level=debug' in member.log()
 
 
-def test_a_signal_from_outside_passes_for_no_removal(run: Run) -> None:
+def test_an_external_signal_is_not_mistaken_for_a_removal(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         cluster.start()
         cluster.members[0].send(signal.SIGUSR1)
@@ -189,7 +189,7 @@ def test_a_signal_from_outside_passes_for_no_removal(run: Run) -> None:
         assert cluster.put('k').ok
 
 
-def test_a_refused_environment_spoils_no_later_reload(run: Run) -> None:
+def test_a_rejected_environment_does_not_affect_a_later_reload(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         member, runtime = cluster.members[0], cluster.folder / 'gavel'
         runtime.mkdir()
@@ -207,7 +207,7 @@ def test_a_refused_environment_spoils_no_later_reload(run: Run) -> None:
         reload('', 'log_level=debug event=reloaded', 2)
 
 
-def test_each_thread_says_what_it_is_for(run: Run) -> None:
+def test_each_thread_is_named_after_its_purpose(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         cluster.start()
         process = cluster.members[0].process
@@ -220,7 +220,7 @@ def test_each_thread_says_what_it_is_for(run: Run) -> None:
 
 def test_a_member_keeps_no_pages_of_the_state_that_it_has_loaded(run: Run) -> None:
     with Cluster(run, 1) as cluster:
-        cluster.start_in_tables()  # Files of rows are read, and never mapped.
+        cluster.start_in_tables()  # Only LMDB tables are mapped into memory; row files are read.
         member = cluster.members[0]
         for number in range(40):
             cluster.write(f'large{number}', 1 << 20)
@@ -246,7 +246,7 @@ def test_a_sampled_trace_reaches_the_log(run: Run) -> None:
         assert f'revision={revision} ' in line and f'trace_id={TRACE} parent_id=00f067aa0ba902b7' in line
 
 
-def test_a_member_that_drains_is_not_ready_and_serves(run: Run) -> None:
+def test_a_draining_member_is_not_ready_but_still_serves(run: Run) -> None:
     with Cluster(run, options=['--drain-time=3s']) as cluster:
         cluster.start()
         leader = cluster.leader()

@@ -1,4 +1,7 @@
-"""docs/upgrade.md: gavel restart, gavel member can-stop, gavel ready. The test plays the service manager."""
+"""These tests cover `gavel restart`, `gavel member can-stop` and `gavel ready` (docs/upgrade.md).
+
+Each test acts as the service manager.
+"""
 import os
 import signal
 import subprocess
@@ -30,7 +33,7 @@ def turn_lock(member: Member) -> Any:
 
 
 class Restart:
-    """A `gavel restart` whose command only says that it ran."""
+    """Runs a `gavel restart` whose command only records that it ran."""
 
     def __init__(self, member: Member, *options: str, then: str = 'true', port: int = 0) -> None:
         folder = Path(tempfile.mkdtemp(dir=member.volume))
@@ -61,7 +64,7 @@ class Restart:
 
 
 @pytest.mark.smoke
-def test_a_held_lock_holds_restarts_up_and_a_signal_ends_the_wait(run: Run) -> None:
+def test_a_held_lock_delays_restarts_and_a_signal_ends_the_wait(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         first, second, _ = cluster.members
@@ -81,7 +84,7 @@ def test_a_held_lock_holds_restarts_up_and_a_signal_ends_the_wait(run: Run) -> N
         assert said(first, 'session', 'ls', '-o', 'value') == said(first, 'ls', '-o', 'value') == (0, '')
 
 
-def test_going_back_ends_the_turn_of_those_who_wait(run: Run) -> None:
+def test_a_rollback_aborts_the_waiting_restarts(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         first, second, _ = cluster.members
@@ -100,7 +103,7 @@ def test_going_back_ends_the_turn_of_those_who_wait(run: Run) -> None:
         assert not turn_lock(first)['held']
 
 
-def test_a_restart_that_loses_its_session_ends_the_turn(run: Run) -> None:
+def test_a_restart_that_loses_its_session_aborts_the_rolling_restart(run: Run) -> None:
     for remedy in ('rescue', 'removal'):
         with Cluster(run) as cluster:
             cluster.start()
@@ -119,7 +122,7 @@ def test_a_restart_that_loses_its_session_ends_the_turn(run: Run) -> None:
                 assert waiting.code() == 1 and not waiting.sign.exists()
 
 
-def test_a_second_run_does_not_free_the_turn_of_one_whose_command_has_begun(run: Run) -> None:
+def test_a_second_run_does_not_release_the_lock_of_one_whose_command_has_started(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         first, second, _ = cluster.members
@@ -136,7 +139,7 @@ def test_a_second_run_does_not_free_the_turn_of_one_whose_command_has_begun(run:
                 await_that('the next one restarts', waiting.sign.exists)
 
 
-def test_only_the_latest_run_of_a_member_goes_on_and_hears_of_going_back(run: Run) -> None:
+def test_only_the_latest_run_of_a_member_continues_and_it_detects_a_rollback(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         first, second, _ = cluster.members
@@ -151,7 +154,7 @@ def test_only_the_latest_run_of_a_member_goes_on_and_hears_of_going_back(run: Ru
             assert turn_lock(second)['holders'][0]['session_name'] == 'restart of n1'
 
 
-def test_a_run_that_succeeds_deletes_the_note_of_one_that_failed_while_it_waited(run: Run) -> None:
+def test_a_successful_run_deletes_the_record_of_one_that_failed_while_it_waited(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         first = cluster.members[0]
@@ -166,7 +169,7 @@ def test_a_run_that_succeeds_deletes_the_note_of_one_that_failed_while_it_waited
         assert first.ask('GET', '/v1/config/gavel/restart/n1').status == 404
 
 
-def test_a_run_that_is_replaced_leaves_the_note_of_going_back(run: Run) -> None:
+def test_a_replaced_run_keeps_the_record_of_a_rollback(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         first = cluster.members[0]
@@ -178,7 +181,7 @@ def test_a_run_that_is_replaced_leaves_the_note_of_going_back(run: Run) -> None:
                 assert first.ask('GET', '/v1/config/gavel/restart/n1').json()['ends_turn']
 
 
-def test_a_run_that_waits_gives_up_when_its_own_member_goes_back(run: Run) -> None:
+def test_a_waiting_run_gives_up_when_its_own_member_is_rolled_back(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         first, second, _ = cluster.members
@@ -193,7 +196,7 @@ def test_a_run_that_waits_gives_up_when_its_own_member_goes_back(run: Run) -> No
                 assert (back.code(), waiting.code()) == (0, 1) and not waiting.sign.exists()
 
 
-def test_a_way_back_that_is_refused_ends_the_runs_that_wait(run: Run) -> None:
+def test_a_rejected_rollback_aborts_the_waiting_runs(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         first, second, _ = cluster.members
@@ -205,7 +208,7 @@ def test_a_way_back_that_is_refused_ends_the_runs_that_wait(run: Run) -> None:
             assert said(first, 'restart', '--going-back', '--check=false', '--', 'true')[0] == 1
             assert own.code() == 1
 
-            # None of the next three runs may take the note away.
+            # None of the next three runs may delete the record of the rollback.
             assert said(first, 'restart', '--check=false', '--', 'true')[0] == 1
             with Restart(first) as broken_off:
                 broken_off.await_words('the restart lock is held by')
@@ -222,7 +225,7 @@ def test_a_way_back_that_is_refused_ends_the_runs_that_wait(run: Run) -> None:
         assert 'cannot notify' in said(first, 'restart', '--going-back', '--', 'false')[1]
 
 
-def test_no_voter_may_stop_or_go_right_after_another_has_died(run: Run) -> None:
+def test_no_voter_may_stop_or_be_removed_right_after_another_has_died(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         leader = cluster.leader()
@@ -237,7 +240,7 @@ def test_no_voter_may_stop_or_go_right_after_another_has_died(run: Run) -> None:
         assert said(needed, 'member', 'can-stop')[0] == 1
 
 
-def test_a_rescue_leaves_the_note_of_a_later_way_back(run: Run) -> None:
+def test_a_rescue_keeps_the_record_of_a_later_rollback(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         first = cluster.members[0]
@@ -250,7 +253,7 @@ def test_a_rescue_leaves_the_note_of_a_later_way_back(run: Run) -> None:
         assert first.ask('GET', '/v1/config/gavel/restart/n1').json()['ends_turn']
 
 
-def test_a_rescue_leaves_the_turn_to_a_later_run(run: Run) -> None:
+def test_a_rescue_leaves_the_restart_lock_to_a_later_run(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         first, second, _ = cluster.members
@@ -265,7 +268,7 @@ def test_a_rescue_leaves_the_turn_to_a_later_run(run: Run) -> None:
                 assert rescue.code() == 0 and turn_lock(second)['held']
 
 
-def test_a_member_that_comes_back_during_the_check_of_a_rescue_waits_for_its_turn(run: Run) -> None:
+def test_a_member_that_returns_during_the_check_of_a_rescue_waits_for_the_restart_lock(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         first, second, _ = cluster.members
@@ -298,7 +301,7 @@ def test_a_member_that_dies_while_its_rescue_waits_is_restarted_by_a_new_run(run
             assert rescue.code() == 0 and turn_lock(second)['queue_length'] == 0
 
 
-def test_a_start_during_the_check_is_not_taken_for_the_restart(run: Run) -> None:
+def test_a_start_during_the_check_is_not_mistaken_for_the_restart(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         cluster.start()
         lone = cluster.members[0]
@@ -312,7 +315,7 @@ def test_a_start_during_the_check_is_not_taken_for_the_restart(run: Run) -> None
             assert restart.code() == 1
 
 
-def test_an_announcement_whose_answer_is_lost_is_taken_back(run: Run) -> None:
+def test_an_announcement_whose_response_is_lost_is_withdrawn(run: Run) -> None:
     path = '/v1/locks/gavel/restart/n1'
     faults = FaultPlan()
     faults.inject(Fault.LOSE_RESPONSE, f'PUT {path}'.encode())
@@ -326,7 +329,7 @@ def test_an_announcement_whose_answer_is_lost_is_taken_back(run: Run) -> None:
             await_that('the command runs', restart.sign.exists)
 
 
-def test_a_run_whose_words_nobody_reads_leaves_no_place(run: Run) -> None:
+def test_a_run_whose_output_has_no_reader_releases_the_restart_lock(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         first = cluster.members[0]
@@ -337,7 +340,7 @@ def test_a_run_whose_words_nobody_reads_leaves_no_place(run: Run) -> None:
         assert ran.returncode == 1 and not turn_lock(first)['held']
 
 
-def test_a_command_that_does_not_end_in_time_or_is_killed_keeps_the_turn(run: Run) -> None:
+def test_a_command_that_times_out_or_is_killed_keeps_the_restart_lock(run: Run) -> None:
     for command in ('sleep 60', "sh -c 'kill $$'"):
         with Cluster(run) as cluster:
             cluster.start()
@@ -346,7 +349,7 @@ def test_a_command_that_does_not_end_in_time_or_is_killed_keeps_the_turn(run: Ru
                 assert restart.code() == 124 and turn_lock(first)['held'], command
 
 
-def test_a_verification_that_cannot_be_run_keeps_the_turn(run: Run) -> None:
+def test_a_verification_that_cannot_be_run_keeps_the_restart_lock(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         first = cluster.members[0]
@@ -362,7 +365,7 @@ def test_a_verification_that_cannot_be_run_keeps_the_turn(run: Run) -> None:
                 restart.kill()
 
 
-def test_a_rescue_does_not_take_a_wrong_address_for_a_member_that_is_down(run: Run) -> None:
+def test_a_rescue_does_not_mistake_a_wrong_address_for_a_member_that_is_down(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         cluster.start()
         member, sign = cluster.members[0], cluster.folder / 'sign'
@@ -372,7 +375,7 @@ def test_a_rescue_does_not_take_a_wrong_address_for_a_member_that_is_down(run: R
             assert ran.returncode == 125 and not sign.exists(), ran
 
 
-def test_a_member_that_drains_holds_the_others_back(run: Run) -> None:
+def test_a_draining_member_blocks_the_other_restarts(run: Run) -> None:
     with Cluster(run, options=['--drain-time=5m']) as cluster:
         cluster.start()
         first, second, _ = cluster.members
@@ -385,7 +388,7 @@ def test_a_member_that_drains_holds_the_others_back(run: Run) -> None:
             assert not waiting.sign.exists()
 
 
-def test_a_lock_that_nobody_will_release_is_freed(run: Run) -> None:
+def test_an_abandoned_restart_lock_is_freed(run: Run) -> None:
     for is_removed in (False, True):
         with Cluster(run) as cluster:
             cluster.start()
@@ -401,7 +404,7 @@ def test_a_lock_that_nobody_will_release_is_freed(run: Run) -> None:
                 await_that('the command runs', following.sign.exists)
 
 
-def test_a_member_that_does_not_stay_up_or_is_not_verified_ends_the_turn(run: Run) -> None:
+def test_a_member_that_does_not_stay_up_or_fails_verification_aborts_the_rolling_restart(run: Run) -> None:
     for options in (['--ready-within=8s'], ['--verify=false']):
         with Cluster(run) as cluster:
             cluster.start()
@@ -419,7 +422,7 @@ def test_a_member_that_does_not_stay_up_or_is_not_verified_ends_the_turn(run: Ru
                     assert (trying.code(), waiting.code()) == (124, 1) and not waiting.sign.exists()
 
 
-def test_a_command_that_restarts_nothing_gives_the_turn_back(run: Run) -> None:
+def test_a_command_that_restarts_nothing_releases_the_restart_lock(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         member = cluster.members[0]
@@ -433,7 +436,7 @@ def test_a_command_that_restarts_nothing_gives_the_turn_back(run: Run) -> None:
         assert said(member, 'restart', '--endpoint=127.0.0.1:9', '--', 'true')[0] == 2
 
 
-def test_a_member_can_stop_only_beside_a_whole_majority(run: Run) -> None:
+def test_a_member_can_stop_only_if_the_others_form_a_healthy_quorum(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         first = cluster.leader()

@@ -1,4 +1,4 @@
-"""`gavel wait`."""
+"""These tests cover `gavel wait`."""
 import contextlib
 import subprocess
 from collections.abc import Iterator
@@ -13,7 +13,8 @@ from support.run import Run
 
 @contextlib.contextmanager
 def waiting(cluster: Cluster, *words: str) -> Iterator[None]:
-    """It waits when the block begins, and has to succeed soon after the block."""
+    """Asserts that the command is waiting when the block starts, and that it succeeds soon after the block.
+    """
     assert gavel(cluster, 'wait', *words, '--timeout=0s').code == 124
     with running([*gavel_at(cluster), 'wait', *words], cluster.folder / 'wait.log') as process:
         with contextlib.suppress(subprocess.TimeoutExpired):
@@ -23,7 +24,7 @@ def waiting(cluster: Cluster, *words: str) -> Iterator[None]:
         assert process.wait(8) == 0
 
 
-def test_a_wait_for_the_cluster_outlasts_its_absence(run: Run) -> None:
+def test_a_wait_for_the_cluster_continues_while_the_cluster_is_down(run: Run) -> None:
     with Cluster(run) as cluster:
         with waiting(cluster, 'cluster'):
             cluster.start()
@@ -40,7 +41,7 @@ def test_a_wait_for_the_cluster_outlasts_its_absence(run: Run) -> None:
 
 
 @pytest.mark.smoke
-def test_a_wait_for_a_key_ends_when_it_is_as_wanted(run: Run) -> None:
+def test_a_wait_for_a_key_ends_when_its_condition_holds(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         with waiting(cluster, 'key', 'app/a b'):

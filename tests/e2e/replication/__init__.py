@@ -1,1 +1,1 @@
-"""Members whose links are slow."""
+"""These tests cover members whose links are slow."""

@@ -1,4 +1,4 @@
-"""Members whose lines to each other are slow."""
+"""Members do not resend values needlessly over slow links."""
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
@@ -10,12 +10,12 @@ from support.proxy import Proxy
 from support.run import Run
 
 VALUES = 8
-Lines = dict[str, Proxy]  # By the name of the member to which each leads.
+Lines = dict[str, Proxy]  # The key is the name of the member to which the link leads.
 
 
 @contextmanager
 def behind_slow_lines(run: Run) -> Iterator[tuple[Cluster, Lines]]:
-    # A value holds up the heartbeats behind it, which is not the matter here.
+    # A value delays the heartbeats after it, which these tests are not about.
     options = ['--election-timeout=8s', '--request-timeout=40s']
     with Cluster(run, options=options) as cluster, ExitStack() as held:
         lines = {one.name: held.enter_context(Proxy(one.peer_port, 3 * MIB)) for one in cluster.members}
@@ -35,7 +35,7 @@ def put(member: Member, number: int) -> int:
 
 
 def write_through(member: Member) -> None:
-    # So many at once that each takes longer than the second after which its member repeats it.
+    # So many values are sent at once that each takes longer than the second after which its member retries.
     with ThreadPoolExecutor(VALUES) as pool:
         statuses = list(pool.map(put, [member] * VALUES, range(VALUES)))
     assert statuses == [201] * VALUES, statuses
@@ -104,13 +104,13 @@ def test_a_value_that_a_member_missed_is_carried_about_once(run: Run) -> None:
 
 
 def test_a_value_that_a_dead_leader_left_open_is_carried_about_once(run: Run) -> None:
-    left_open = 3  # A member lets no more of its clients' megabytes go at once.
+    left_open = 3  # A member forwards no more megabytes from its clients at once.
     with behind_slow_lines(run) as (cluster, lines), ThreadPoolExecutor(left_open) as pool:
         leader, followers = leader_and_followers(cluster)
-        lines[leader.name].bytes_per_second = 0  # No vote reaches it.
+        lines[leader.name].bytes_per_second = 0  # No vote reaches the leader.
         for number in range(left_open):
             pool.submit(put, leader, number)
-        # The leader repeats what nobody answers. The first copy comes behind all the values.
+        # The leader resends unacknowledged values. The first copy arrives after all the originals.
         await_that('both have the values',
                    lambda: all(lines[one.name].passed_bytes > (left_open + 0.5) * MIB for one in followers))
         before = candidacies(followers)

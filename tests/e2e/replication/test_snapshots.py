@@ -1,4 +1,4 @@
-"""Snapshot transfer over a link with high latency."""
+"""These tests transfer a snapshot over a link with high latency."""
 from concurrent.futures import ThreadPoolExecutor
 
 from support.asking import await_that
@@ -16,7 +16,7 @@ def write_large_values(member, count, writers):
 
 
 def test_a_slow_snapshot_leaves_space_in_the_log(run):
-    """The receiver cannot truncate what it accepts meanwhile, and a full log would stop it for good."""
+    """The receiver cannot truncate what it accepts meanwhile, and a full log would stop it permanently."""
     with Cluster(run, options=['--log-map-size=64MiB', *FOR_LARGE_VALUES]) as cluster, \
             Proxy(cluster.members[2].peer_port) as link:
         *others, lagging = cluster.members

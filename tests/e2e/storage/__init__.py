@@ -1,1 +1,1 @@
-"""Disks that fail, stall or lose power."""
+"""These tests cover disks that fail, stall or lose power."""

@@ -1,4 +1,4 @@
-"""Helpers that several storage tests share."""
+"""Several storage tests share these helpers."""
 import itertools
 import signal
 import subprocess
@@ -10,7 +10,8 @@ from support.member import MIB, Member
 from support.run import Run
 
 FAULTS = ['eio', 'enospc', 'short', 'kill']
-# A life takes the number of the call that fails, and how. It says whether it came to that call.
+# A scenario takes the number of the call that fails and the kind of fault. It returns whether that call was
+# reached.
 Life = Callable[[Run, int, str], bool]
 TABLES = 'sync:root%data%log%data.mdb'
 
@@ -40,7 +41,8 @@ def fail_each_call(run: Run, life: Life, stride: int) -> None:
 
 
 def outlive(cluster: Cluster, member: Member, how: str) -> bool:
-    """Power fails, at once or after another start that finds the system's cache as it was."""
+    """Cuts the power, at once or after another start that still sees the page cache, and checks the cluster.
+    """
     code = member.stop()
     member.seam.disarm()
     assert code in (0, 1, 70) or (how == 'kill' and code == -signal.SIGKILL), f'exit code {code}'
@@ -54,7 +56,7 @@ def outlive(cluster: Cluster, member: Member, how: str) -> bool:
 
 
 def commit(member: Member) -> None:
-    """A backup makes it write its state. It may end meanwhile."""
+    """Requests a backup, which makes the member write its state. The member may exit meanwhile."""
     member.ask('GET', '/v1/backup')
 
 

@@ -1,4 +1,4 @@
-"""A copy of a member's directory starts, while another member cannot note that start."""
+"""A copy of a member's directory starts while another member cannot record that start."""
 import shutil
 import signal
 
@@ -8,11 +8,11 @@ from support.cluster import Cluster
 from support.member import Member
 from support.run import Run
 
-PATIENT = ['--election-timeout=20s']  # A paused leader has to lead on, for nobody could promise.
+PATIENT = ['--election-timeout=20s']  # A paused leader must stay the leader, because no quorum could promise.
 
 
 def copy_of(original: Member, cluster: Cluster) -> Member:
-    """Nobody has heard of more than the copy holds. The original is left paused."""
+    """Copies the member, and leaves the original paused so that no peer has seen more than the copy holds."""
     copy = cluster.make_member()
     copy.name, copy.environment = original.name, {}
     copy.options = [*original.options, f'--peer-advertise=127.0.0.1:{copy.peer_port}']
@@ -30,7 +30,7 @@ def start_a_copy_beside_a_stall(original: Member, stalled: Member, cluster: Clus
     return copy
 
 
-def test_a_copy_that_waits_for_its_note_is_judged_by_the_later_votes_of_the_original(run: Run) -> None:
+def test_a_copy_whose_start_is_not_yet_recorded_is_rejected_by_later_votes_of_the_original(run: Run) -> None:
     with Cluster(run, options=PATIENT, seam=True) as cluster:
         original, stalled, away = leader_first(cluster)
         away.kill()
@@ -43,7 +43,7 @@ def test_a_copy_that_waits_for_its_note_is_judged_by_the_later_votes_of_the_orig
         assert copy.wait() == 70 and 'event=data-directory-stale' in copy.log()
 
 
-def test_a_copy_that_gave_up_on_its_note_does_not_count_against_the_original(run: Run) -> None:
+def test_a_copy_that_exited_before_its_start_was_recorded_does_not_invalidate_the_original(run: Run) -> None:
     with Cluster(run, options=PATIENT, seam=True) as cluster:
         original, stalled, away = leader_first(cluster)
         away.kill()
@@ -61,7 +61,7 @@ def test_a_copy_that_gave_up_on_its_note_does_not_count_against_the_original(run
         assert stalled.serves() and original.runs()
 
 
-def test_a_stop_takes_the_note_of_a_copy_back(run: Run) -> None:
+def test_a_shutdown_reverts_the_pending_start_record_of_a_copy(run: Run) -> None:
     with Cluster(run, options=PATIENT, seam=True) as cluster:
         original, stalled, away = leader_first(cluster)
         away.kill()
@@ -77,7 +77,7 @@ def test_a_stop_takes_the_note_of_a_copy_back(run: Run) -> None:
         assert stalled.serves() and original.runs()
 
 
-def test_a_stop_takes_a_finished_note_of_a_copy_back(run: Run) -> None:
+def test_a_shutdown_reverts_the_finished_start_record_of_a_copy(run: Run) -> None:
     with Cluster(run, options=PATIENT, seam=True) as cluster:
         original, stalled, away = leader_first(cluster)
         cluster.stop()
@@ -104,7 +104,7 @@ def test_a_stop_takes_a_finished_note_of_a_copy_back(run: Run) -> None:
         assert original.runs()
 
 
-def test_a_copy_whose_note_found_no_room_does_not_count_against_the_original(run: Run) -> None:
+def test_a_copy_whose_start_record_met_a_full_disk_does_not_invalidate_the_original(run: Run) -> None:
     with Cluster(run, seam=True) as cluster:
         full, away, original = leader_first(cluster)
         away.kill()
@@ -123,7 +123,7 @@ def test_a_copy_whose_note_found_no_room_does_not_count_against_the_original(run
         assert original.serves()
 
 
-def test_a_note_without_room_leaves_what_was_heard_of_the_run_before(run: Run) -> None:
+def test_a_start_record_that_meets_a_full_disk_keeps_what_was_known_of_the_previous_run(run: Run) -> None:
     with Cluster(run, options=PATIENT, seam=True) as cluster:
         original, full, away = leader_first(cluster)
         away.kill()

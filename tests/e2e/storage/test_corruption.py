@@ -1,4 +1,4 @@
-"""One record of each table is damaged in turn. Its member refuses to start, or serves what is right."""
+"""One record of each table is corrupted in turn. Its member refuses to start, or serves correct data."""
 import json
 import os
 import re
@@ -23,7 +23,7 @@ def dump(*arguments: str | Path) -> str:
 
 
 def records_of(environment: Path, table: str) -> tuple[str, list[tuple[str, str]]]:
-    """The head of the table's dump, and its keys and values in hexadecimal."""
+    """Returns the header of the table's dump, and its keys and values in hexadecimal."""
     head, _, data = dump('-s', table, environment).partition('HEADER=END\n')
     words = data.split()[:-1]
     return head, list(zip(words[::2], words[1::2]))
@@ -41,7 +41,7 @@ def flip_a_bit(run: Run, environment: Path, table: str, index: int | None = None
 
 
 def places_in(directory: Path) -> Iterator[tuple[str, str, int | None]]:
-    """Any record of each table, and every record of `meta`, where no two are of one kind."""
+    """Yields a random record of each table, and every record of `meta`, whose records all differ in kind."""
     for environment in ('log', 'state'):
         for table in dump('-l', directory / environment).split():
             count = len(records_of(directory / environment, table)[1])
@@ -63,7 +63,7 @@ def fill_every_table(member: Member) -> None:
 
 
 def settle(cluster: Cluster, member: Member) -> None:
-    """Leaves it stopped, with a long entry in the tables of its log."""
+    """Leaves the member stopped, with a long entry in the tables of its log."""
     for _ in range(2):
         cluster.write('long', 20_000, member)
     member.stop()
@@ -72,7 +72,7 @@ def settle(cluster: Cluster, member: Member) -> None:
 
 
 @pytest.mark.campaign
-def test_each_table(run: Run) -> None:
+def test_a_corrupt_record_in_any_table_is_never_served(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start_in_tables()
         fill_every_table(cluster.members[0])
@@ -97,14 +97,15 @@ def test_each_table(run: Run) -> None:
                 cluster.replace(member)
                 cluster.expect_whole()
                 settle(cluster, cluster.members[2])
-            else:  # It has told nobody anything since the copy.
+            else:  # The member has sent nothing since the copy was made.
                 shutil.rmtree(member.directory)
                 sound.rename(member.directory)
         print(f'  {len(places)} records, {refused} starts refused')
 
 
-def test_a_row_that_the_disk_has_set_back_spoils_no_backup(run: Run) -> None:
-    """The older row has a sound seal. Only the hash of the state tells it from the present one."""
+def test_a_row_that_the_disk_has_reverted_corrupts_no_backup(run: Run) -> None:
+    """The older row has a valid checksum. Only the hash of the state distinguishes it from the current one.
+    """
     with Cluster(run) as cluster:
         member, state = cluster.members[2], cluster.members[2].directory / 'state'
         rows = []
@@ -128,7 +129,7 @@ def test_a_row_that_the_disk_has_set_back_spoils_no_backup(run: Run) -> None:
         assert gives_a_backup(run, cluster.members[0])
 
 
-def test_a_damaged_entry_locks_no_lagging_member_out(run: Run) -> None:
+def test_a_corrupt_entry_does_not_keep_a_lagging_member_from_catching_up(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         lagging = cluster.members[2]
@@ -147,8 +148,8 @@ def test_a_damaged_entry_locks_no_lagging_member_out(run: Run) -> None:
         assert lagging.metric('gavel_snapshots_installed_total') >= 1
 
 
-def test_a_missing_page_names_a_full_volume_before_a_damaged_disk(run: Run) -> None:
-    """A full volume that copies on write raises this signal. Its member is sound, and must not be wiped."""
+def test_a_missing_page_suggests_a_full_volume_before_a_corrupt_disk(run: Run) -> None:
+    """A full copy-on-write volume raises this signal. Its member is intact, and must not be wiped."""
     with Cluster(run) as cluster:
         cluster.start()
         cluster.write('kept')

@@ -1,4 +1,4 @@
-"""Directories are wiped, copied, exchanged and founded anew, before members and before `gaveld recover`."""
+"""Members and `gaveld recover` get directories that were wiped, copied, swapped or bootstrapped again."""
 import itertools
 import shutil
 import signal
@@ -12,8 +12,8 @@ from support.cluster import Cluster
 from support.member import Member
 from support.run import Run
 
-# Of each member: its directory as it was left, a copy from an earlier run, the directory of another
-# founding from the same list, and one that was made anew and never took part.
+# Each member has four directories: its latest one, a copy from an earlier run, one from another bootstrap
+# with the same list, and a new one that never took part.
 KINDS = ['own', 'copy', 'refounded', 'wiped']
 
 
@@ -51,7 +51,7 @@ class Shelf:
             shutil.copytree(member.directory, self.path(kind, member))
 
     def hand_out(self, directories: list[Path]) -> None:
-        """The founders, stopped, with these directories."""
+        """Stops the cluster, and gives these directories to its initial members."""
         self.cluster.stop(signal.SIGKILL)
         self.cluster.members, self.cluster.written = self.cluster.made[:3], dict(self.written)
         for member, directory in zip(self.cluster.members, directories):
@@ -71,7 +71,7 @@ def judge_recovery(shelf: Shelf, given: list[tuple[str, Member]]) -> None:
     elif set(kinds) == {'wiped'}:
         assert code == 1, told
     else:
-        # Copies of one moment agree with each other: nothing can tell that they are old.
+        # Copies from the same moment agree with each other, so nothing shows that they are stale.
         best = min(kinds, key=KINDS.index)
         assert code == 0, told
         assert [each['can_start'] for each in told['directories']] == [kind == best for kind in kinds], told
@@ -79,7 +79,7 @@ def judge_recovery(shelf: Shelf, given: list[tuple[str, Member]]) -> None:
         assert told['recovery']['needed'] == (kinds.count(best) < 2), told
 
 
-def test_recovery_from_every_mixture(run: Run) -> None:
+def test_recover_chooses_correctly_from_every_mixture_of_directories(run: Run) -> None:
     with Cluster(run) as cluster:
         shelf = Shelf(cluster)
         for kinds in itertools.product([*KINDS, ''], repeat=3):
@@ -96,7 +96,7 @@ def expect_refused(member: Member) -> None:
 
 
 @pytest.mark.campaign
-def test_members_with_wrong_directories(run: Run) -> None:
+def test_a_member_with_a_wrong_directory_is_rejected_and_can_be_replaced(run: Run) -> None:
     with Cluster(run) as cluster:
         shelf = Shelf(cluster)
         founders = [*cluster.members]
@@ -125,7 +125,7 @@ def test_members_with_wrong_directories(run: Run) -> None:
         cluster.expect_whole()
 
 
-def test_a_cluster_founded_anew_gives_out_other_sessions_and_higher_tokens(run: Run) -> None:
+def test_a_cluster_that_is_bootstrapped_again_issues_other_sessions_and_higher_tokens(run: Run) -> None:
     for size in (1, 3):
         with Cluster(run, size) as cluster:
             member = cluster.members[0]
@@ -148,7 +148,7 @@ def test_a_cluster_founded_anew_gives_out_other_sessions_and_higher_tokens(run: 
             assert member.ask('GET', f'/v1/config?revision={first["token"]}').status == 410
 
 
-def test_a_newcomer_takes_no_state_from_a_founder_that_began_anew(run: Run) -> None:
+def test_a_joining_member_takes_no_state_from_an_initial_member_that_was_wiped(run: Run) -> None:
     for is_removed in (False, True):
         with Cluster(run, 1) as cluster:
             founder, others = cluster.members[0], [cluster.add(), cluster.add()]
@@ -171,7 +171,7 @@ def test_a_newcomer_takes_no_state_from_a_founder_that_began_anew(run: Run) -> N
             assert 'connected to member member=1 ' not in newcomer.log()
 
 
-def test_an_older_log_beside_its_state_is_refused(run: Run) -> None:
+def test_a_log_that_is_older_than_its_state_is_rejected(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         member, = cluster.members
         cluster.start()
@@ -202,7 +202,7 @@ def test_a_member_without_a_state_holds_requests_until_it_has_one(run: Run) -> N
         assert cluster.put('k', through=newcomer).ok
 
 
-def test_one_founder_can_ask_to_begin_at_1(run: Run) -> None:
+def test_one_initial_member_can_request_revision_1_as_the_start(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.members[2].options.append('--first-revision=1')
         cluster.start()
@@ -210,7 +210,7 @@ def test_one_founder_can_ask_to_begin_at_1(run: Run) -> None:
         cluster.expect_whole()
 
 
-def test_a_directory_has_one_program_whatever_was_removed(run: Run) -> None:
+def test_only_one_process_can_use_a_directory_even_without_its_lock_files(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         first, second = cluster.members[0], cluster.make_member()
         second.name, second.directory = first.name, first.directory
@@ -226,7 +226,7 @@ def test_a_directory_has_one_program_whatever_was_removed(run: Run) -> None:
         cluster.expect_whole()
 
 
-def test_a_member_whose_files_are_removed_takes_no_writes_and_gives_a_backup(run: Run) -> None:
+def test_a_member_whose_files_are_removed_rejects_writes_and_serves_a_backup(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         member, = cluster.members
         cluster.start()
@@ -240,7 +240,7 @@ def test_a_member_whose_files_are_removed_takes_no_writes_and_gives_a_backup(run
         assert cluster.written['k'] in member.ask('GET', '/v1/backup').body
 
 
-def test_a_founder_that_begins_anew_behind_a_link_leaves_other_directories_alone(run: Run) -> None:
+def test_reinitialising_a_directory_through_a_symlink_leaves_other_directories_alone(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         cluster.start()
         used, founder = cluster.members[0], cluster.make_member()
@@ -256,7 +256,7 @@ def test_a_founder_that_begins_anew_behind_a_link_leaves_other_directories_alone
         assert 'reinitialising the data directory' in founder.log() and (used.directory / 'log').exists()
 
 
-def test_a_member_takes_no_writes_while_a_part_of_its_directory_is_moved_away(run: Run) -> None:
+def test_a_member_rejects_writes_while_a_part_of_its_directory_is_moved_away(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         member, = cluster.members
         cluster.start()
@@ -271,7 +271,7 @@ def test_a_member_takes_no_writes_while_a_part_of_its_directory_is_moved_away(ru
             cluster.write('k')
 
 
-def test_a_member_takes_no_writes_beside_a_copy_of_its_log(run: Run) -> None:
+def test_a_member_rejects_writes_when_its_log_is_replaced_by_a_copy(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         member, = cluster.members
         cluster.start()

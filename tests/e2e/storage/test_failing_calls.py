@@ -1,4 +1,4 @@
-"""Each write, sync, truncation and reservation of a member's life fails in turn."""
+"""Each write, sync, truncation and reservation that a member makes fails in turn."""
 import os
 import shutil
 import signal
@@ -14,14 +14,14 @@ from support.run import Run
 
 
 def work(cluster: Cluster, member: Member) -> None:
-    """Enough to settle the journal. The member may end at any moment."""
+    """Writes enough to move the journal into the tables. The member may exit at any moment."""
     if member.serves():
         for number, size in enumerate([16, MIB, 16]):
             cluster.put(f'k{number}', size, member)
 
 
 def life_alone(run: Run, call: int, how: str) -> bool:
-    """No other member can hide what this one loses."""
+    """The cluster has one member, so that no other member can hide a lost write."""
     with Cluster(run, 1, seam=True) as cluster:
         member, = cluster.members
         member.seam.arm(call, how)
@@ -36,7 +36,7 @@ def life_alone(run: Run, call: int, how: str) -> bool:
 
 def life_of_a_founder(run: Run, call: int, how: str) -> bool:
     with Cluster(run, seam=True) as cluster:
-        member = cluster.members[run.chance.randrange(2)]  # The first decides where they begin.
+        member = cluster.members[run.chance.randrange(2)]  # The first member decides the first revision.
         member.seam.arm(call, how)
         for each in cluster.members:
             each.start()
@@ -56,22 +56,22 @@ def life_of_a_newcomer(run: Run, call: int, how: str) -> bool:
 
 
 @pytest.mark.campaign
-def test_a_member_alone(run: Run) -> None:
+def test_a_single_member_loses_no_write_whichever_call_fails(run: Run) -> None:
     fail_each_call(run, life_alone, 2)
 
 
 @pytest.mark.campaign
-def test_a_founder(run: Run) -> None:
+def test_an_initial_member_loses_no_write_whichever_call_fails(run: Run) -> None:
     fail_each_call(run, life_of_a_founder, 25)
 
 
 @pytest.mark.campaign
-def test_a_newcomer_that_takes_the_state_over(run: Run) -> None:
+def test_a_joining_member_gets_the_whole_state_whichever_call_fails(run: Run) -> None:
     fail_each_call(run, life_of_a_newcomer, 25)
 
 
 @pytest.mark.campaign
-def test_a_recovery_leaves_a_whole_member_or_none(run: Run) -> None:
+def test_a_recovery_creates_a_complete_member_or_none(run: Run) -> None:
     def life(_: Run, call: int, how: str) -> bool:
         with Cluster(run, 0, seam=True) as new:
             member = new.make_member()
@@ -107,7 +107,7 @@ def test_a_batch_whose_sync_failed_is_written_again(run: Run) -> None:
         member.seam.arm(1, 'eio', 'sync:root%data%log%journal')
         cluster.write('k')
         assert member.wait() == 70
-        cluster.stop()  # So that no later batch follows.
+        cluster.stop()  # This ensures that no later batch follows.
         member.start()
         assert member.comes_to('/livez')
 
@@ -135,7 +135,7 @@ def test_a_stop_does_not_wait_for_the_start(run: Run) -> None:
             cluster.expect_whole()
 
 
-def test_a_slow_stop_asks_the_service_manager_for_time(run: Run) -> None:
+def test_a_slow_shutdown_asks_the_service_manager_for_more_time(run: Run) -> None:
     with Cluster(run, 1, seam=True) as cluster, socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
         member, = cluster.members
         member.environment['NOTIFY_SOCKET'] = os.fspath(cluster.folder / 'notify')
@@ -175,15 +175,15 @@ def expect_a_stall_to_count(run: Run, call: str, values: int) -> None:
         await_that('all count three again', lambda: counted(3))
 
 
-def test_nobody_counts_on_a_voter_whose_log_stalls(run: Run) -> None:
+def test_a_voter_whose_log_stalls_does_not_count_as_alive(run: Run) -> None:
     expect_a_stall_to_count(run, 'sync:root%data%log%journal', 1)
 
 
-def test_nobody_counts_on_a_voter_that_waits_for_its_state_to_be_written(run: Run) -> None:
+def test_a_voter_that_waits_for_its_state_to_be_written_does_not_count_as_alive(run: Run) -> None:
     expect_a_stall_to_count(run, 'sync:root%data%state', 80)
 
 
-def test_a_large_commit_goes_in_slices_and_one_that_fails_ends_the_member(run: Run) -> None:
+def test_a_large_commit_is_written_in_slices_and_a_failed_one_stops_the_member(run: Run) -> None:
     for start in Cluster.start, Cluster.start_in_tables:
         with Cluster(run, 1, seam=True) as cluster:
             member, = cluster.members

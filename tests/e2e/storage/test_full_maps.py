@@ -1,4 +1,4 @@
-"""Maps that are too small for the load cost speed, never a member."""
+"""Size limits that are too small for the load slow a member down, but never stop it."""
 import signal
 from concurrent.futures import ThreadPoolExecutor
 
@@ -11,7 +11,7 @@ from support.run import Run
 
 
 @pytest.mark.campaign
-def test_many_large_writes_at_once(run: Run) -> None:
+def test_members_with_small_maps_survive_many_large_writes_at_once(run: Run) -> None:
     for mib in (16, 64) if run.long else (16,):
         options = [f'--log-map-size={mib}MiB', f'--state-map-size={mib}MiB', *FOR_MANY_LARGE_VALUES]
         with Cluster(run, options=options) as cluster:
@@ -51,7 +51,7 @@ def test_a_member_starts_with_maps_smaller_than_what_it_holds(run: Run) -> None:
         assert cluster.put('more').status == 507
 
 
-def test_a_history_that_fills_the_map_keeps_nobody_from_locks(run: Run) -> None:
+def test_a_history_that_fills_the_map_does_not_block_locks(run: Run) -> None:
     with Cluster(run, 1, ['--state-map-size=16MiB']) as cluster:
         member, = cluster.members
         cluster.start()
@@ -64,7 +64,7 @@ def test_a_history_that_fills_the_map_keeps_nobody_from_locks(run: Run) -> None:
         await_that('a lock is granted', lambda: member.ask('PUT', '/v1/locks/deploy?ttl=60s').ok)
 
 
-def test_a_newcomer_that_stalls_holds_no_pages_without_a_bound(run: Run) -> None:
+def test_a_stalled_joining_member_pins_only_a_limited_number_of_pages(run: Run) -> None:
     with Cluster(run, 1, ['--state-map-size=64MiB', '--log-map-size=64MiB']) as cluster:
         voter, = cluster.members
         cluster.start_in_tables()
@@ -72,7 +72,7 @@ def test_a_newcomer_that_stalls_holds_no_pages_without_a_bound(run: Run) -> None
         cluster.write('hot', MIB)
         newcomer = cluster.add('learner')
         cluster.start()
-        newcomer.send(signal.SIGSTOP)  # The snapshot that it asked for stays open.
+        newcomer.send(signal.SIGSTOP)  # The snapshot that it requested stays open.
 
         await_that('the voter lets go of it', lambda: cluster.put('hot', MIB).ok
                    and 'event=snapshots-aborted' in voter.log())

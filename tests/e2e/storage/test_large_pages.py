@@ -1,4 +1,4 @@
-"""LMDB lays its files out by the machine's pages. qemu cannot show that: it maps no file that grows."""
+"""The layout of LMDB's files depends on the page size. qemu cannot test that: it maps no file that grows."""
 import signal
 import subprocess
 

@@ -1,4 +1,4 @@
-"""A start, `gaveld recover` and `--check-config` make the most of what is left of a directory."""
+"""A start, `gaveld recover` and `--check-config` make the best use of what remains of a directory."""
 import os
 import shutil
 import subprocess
@@ -26,7 +26,7 @@ def expect_recovered(cluster: Cluster, member: Member) -> None:
     cluster.expect_whole()
 
 
-def test_rows_without_their_mark_are_read_beside_their_log(run: Run) -> None:
+def test_row_files_without_their_marker_are_read_together_with_their_log(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         member = stopped_with_a_key(cluster)
         whole = cluster.recover([member.directory])[1]['directories']
@@ -36,7 +36,7 @@ def test_rows_without_their_mark_are_read_beside_their_log(run: Run) -> None:
         assert cluster.recover([member.directory])[1]['directories'] == whole
 
 
-def test_a_state_without_a_log_counts_up_to_its_damaged_file(run: Run) -> None:
+def test_a_state_without_a_log_is_used_up_to_its_corrupt_file(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         member = stopped_with_a_key(cluster)
         cluster.start()
@@ -52,7 +52,7 @@ def test_a_state_without_a_log_counts_up_to_its_damaged_file(run: Run) -> None:
         expect_recovered(cluster, member)
 
 
-def test_an_empty_state_before_the_damage_is_no_recovery(run: Run) -> None:
+def test_recovery_fails_if_the_state_before_the_corrupt_file_is_empty(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         member = stopped_with_a_key(cluster)
         shutil.rmtree(member.directory / 'log')
@@ -63,7 +63,7 @@ def test_an_empty_state_before_the_damage_is_no_recovery(run: Run) -> None:
 
 
 @pytest.mark.unsanitized('a sanitizer reserves terabytes of address space')
-def test_a_cluster_is_made_under_a_limit_on_address_space(run: Run) -> None:
+def test_recovery_creates_a_cluster_under_a_limit_on_address_space(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         member, fresh = stopped_with_a_key(cluster), cluster.make_member()
         shutil.rmtree(member.directory / 'log')
@@ -79,7 +79,7 @@ def test_a_cluster_is_made_under_a_limit_on_address_space(run: Run) -> None:
         cluster.expect_whole()
 
 
-def test_the_check_of_a_truncated_log_names_the_damage(run: Run) -> None:
+def test_check_config_reports_a_truncated_log_as_corrupt(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         member = stopped_with_a_key(cluster)
         os.truncate(member.directory / 'log/data.mdb', 8192)
@@ -90,7 +90,7 @@ def test_the_check_of_a_truncated_log_names_the_damage(run: Run) -> None:
         assert ran.returncode > 0 and b'corrupt' in ran.stderr, ran
 
 
-def test_a_start_names_the_remedy_for_a_damaged_mark(run: Run) -> None:
+def test_a_start_names_the_remedy_for_a_corrupt_marker(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         member = stopped_with_a_key(cluster)
         mark = member.directory / 'state/data.mdb'

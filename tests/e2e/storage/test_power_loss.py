@@ -42,7 +42,7 @@ def test_no_acknowledged_write_is_lost(run: Run) -> None:
                 cluster.expect_whole()
 
 
-def test_a_volume_that_refuses_direct_writes_loses_nothing(run: Run) -> None:
+def test_a_volume_that_rejects_direct_writes_loses_nothing(run: Run) -> None:
     with Cluster(run, 1, ['--log-map-size=16MiB'], seam=True) as cluster:
         cluster.members[0].seam.refuse_direct_writes()
         cluster.start()

@@ -1,4 +1,4 @@
-"""The state in files of rows: its merges, its damage, and the way there from LMDB's tables."""
+"""These tests cover the state in row files: compaction, corruption, and the migration from LMDB tables."""
 import shutil
 import subprocess
 
@@ -21,7 +21,7 @@ def flip_a_bit(run: Run, member: Member, which: int) -> str:
 
 
 @pytest.mark.campaign
-def test_each_call_of_commits_and_a_merge_fails(run: Run) -> None:
+def test_no_write_is_lost_whichever_call_of_a_commit_or_compaction_fails(run: Run) -> None:
     def life(_: Run, call: int, how: str) -> bool:
         with Cluster(run, 1, seam=True) as cluster:
             member, = cluster.members
@@ -39,7 +39,7 @@ def test_each_call_of_commits_and_a_merge_fails(run: Run) -> None:
 
 
 @pytest.mark.campaign
-def test_each_call_of_the_move_from_tables_fails(run: Run) -> None:
+def test_no_write_is_lost_whichever_call_of_the_migration_from_tables_fails(run: Run) -> None:
     def life(_: Run, call: int, how: str) -> bool:
         with Cluster(run, 1, seam=True) as cluster:
             member, = cluster.members
@@ -61,7 +61,7 @@ def test_each_call_of_the_move_from_tables_fails(run: Run) -> None:
     fail_each_call(run, life, 2)
 
 
-def test_three_members_move_under_load_and_lose_power(run: Run) -> None:
+def test_three_members_migrate_under_load_and_survive_a_power_loss(run: Run) -> None:
     with Cluster(run, seam=True) as cluster:
         cluster.start_in_tables()
         for number in range(20):
@@ -81,7 +81,7 @@ def test_three_members_move_under_load_and_lose_power(run: Run) -> None:
 
 @pytest.mark.campaign
 @pytest.mark.smoke
-def test_a_start_goes_back_before_a_damaged_file_while_the_log_reaches_there(run: Run) -> None:
+def test_a_start_rolls_back_before_a_corrupt_file_if_the_log_reaches_that_far(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         member, = cluster.members
         cluster.start()
@@ -102,7 +102,7 @@ def test_a_start_goes_back_before_a_damaged_file_while_the_log_reaches_there(run
             assert f'file {name} is corrupt' in warning and 'remove this member' not in warning
 
 
-def test_a_start_refuses_a_damaged_file_that_the_log_cannot_make_up_for(run: Run) -> None:
+def test_a_start_rejects_a_corrupt_file_that_the_log_cannot_replace(run: Run) -> None:
     with Cluster(run, options=['--log-map-size=16MiB']) as cluster:
         cluster.start()
         member = cluster.members[2]
@@ -111,7 +111,7 @@ def test_a_start_refuses_a_damaged_file_that_the_log_cannot_make_up_for(run: Run
         assert member.stop_with_state_written() == 0
         sound = cluster.folder / 'sound'
         shutil.copytree(member.directory, sound)
-        # The log may reach back to a first file that a merge or a snapshot has made.
+        # The log may reach back to a first file that a compaction or a snapshot has created.
         needs_the_second = member.row_files()[0].stat().st_size < 4 * MIB
         for which in range(2 if needs_the_second else 1):
             shutil.copytree(sound, member.directory, dirs_exist_ok=True)
@@ -127,7 +127,7 @@ def test_a_start_refuses_a_damaged_file_that_the_log_cannot_make_up_for(run: Run
 
 
 def put_many(cluster: Cluster, through: Member) -> None:
-    """More than a stop writes."""
+    """Puts more keys than a shutdown writes to the state."""
     subprocess.run([cluster.run.programs / 'gavel-bench', 'fill', '--endpoint', f'127.0.0.1:{through.port}',
                     '--keys', '5001', '-c', '64', '--idempotency=none'], check=True, capture_output=True)
     cluster.write('last', through=through)
@@ -137,7 +137,7 @@ def has_in_its_files(member: Member, value: bytes) -> bool:
     return any(value in each.read_bytes() for each in member.row_files())
 
 
-def test_a_stop_after_many_commands_waits_for_no_commit_and_forgets_nothing(run: Run) -> None:
+def test_a_shutdown_after_many_commands_waits_for_no_commit_and_loses_nothing(run: Run) -> None:
     with Cluster(run, seam=True) as cluster:
         cluster.start()
         member = next(each for each in cluster.members if each is not cluster.leader())
@@ -158,7 +158,7 @@ def test_a_stop_after_many_commands_waits_for_no_commit_and_forgets_nothing(run:
         cluster.expect_whole()
 
 
-def test_a_stop_after_few_large_values_waits_for_no_commit_and_forgets_nothing(run: Run) -> None:
+def test_a_shutdown_after_few_large_values_waits_for_no_commit_and_loses_nothing(run: Run) -> None:
     with Cluster(run, 1, seam=True) as cluster:
         member, = cluster.members
         cluster.start()
@@ -176,7 +176,7 @@ def test_a_stop_after_few_large_values_waits_for_no_commit_and_forgets_nothing(r
         cluster.expect_whole()
 
 
-def test_a_stop_writes_the_state_after_few_commands_or_without_a_log(run: Run) -> None:
+def test_a_shutdown_writes_the_state_after_few_commands_or_without_a_log(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         member, = cluster.members
         cluster.start()
@@ -191,12 +191,12 @@ def test_a_stop_writes_the_state_after_few_commands_or_without_a_log(run: Run) -
         assert member.stop() == 0 and has_in_its_files(member, cluster.written['last'])
 
 
-def test_a_stop_needs_no_room_for_what_it_has_heard_of_the_others(run: Run) -> None:
+def test_a_shutdown_needs_no_disk_space_for_its_records_of_the_peers(run: Run) -> None:
     with Cluster(run, options=['--election-timeout=3s'], seam=True) as cluster:
         cluster.start()
         member = next(each for each in cluster.members if each is not cluster.leader())
         assert member.stop() == 0
-        cluster.start()  # A member writes such notes every 5 s, counted from its start.
+        cluster.start()  # A member writes these records every 5 s, counted from its start.
         await_files(member)
         cluster.write('heard', through=member)
         commit(member)
@@ -205,7 +205,7 @@ def test_a_stop_needs_no_room_for_what_it_has_heard_of_the_others(run: Run) -> N
         assert member.stop() == 0
 
 
-def test_members_go_on_in_their_logs_when_freed_blocks_go_to_root(run: Run) -> None:
+def test_members_keep_writing_their_logs_when_freed_blocks_go_to_root(run: Run) -> None:
     with Cluster(run, options=['--log-map-size=16MiB'], seam=True) as cluster:
         cluster.start()
         for member in cluster.members:

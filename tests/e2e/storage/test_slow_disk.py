@@ -1,4 +1,4 @@
-"""Each sync takes about as long as the election timeout. The cluster is slow then, but it serves."""
+"""Each sync takes about as long as the election timeout. The cluster is then slow, but it serves."""
 from e2e.storage.helpers import leader_first
 from support.asking import await_that
 from support.cluster import Cluster
@@ -22,7 +22,7 @@ def test_members_on_slow_disks_elect_a_leader(run: Run) -> None:
             cluster.expect_whole()
 
 
-def test_a_leader_on_a_slow_disk_leads_on_while_it_notes_a_start(run: Run) -> None:
+def test_a_leader_on_a_slow_disk_stays_the_leader_while_it_records_a_start(run: Run) -> None:
     with Cluster(run, options=['--election-timeout=1s'], seam=True) as cluster:
         leader, _, restarted = leader_first(cluster)
         welcome = f'connected to member member={restarted.status()["member_id"]}'

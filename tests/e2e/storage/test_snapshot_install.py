@@ -1,4 +1,4 @@
-"""A member installs another member's state on a disk that stalls or has no room."""
+"""A member installs another member's state on a disk that stalls or is full."""
 import os
 import signal
 
@@ -17,7 +17,7 @@ def stall_an_installation(cluster: Cluster) -> Member:
     cluster.write('before', through=away)
     await_files(away)
     assert away.stop() == 0
-    for number in range(24):  # More than the log holds.
+    for number in range(24):  # These values are more than the log holds.
         cluster.write(f'k{number}', MIB)
     away.seam.arm(1, 'stall-alone', 'sync:root%data%state%1-')
     away.start()
@@ -26,7 +26,7 @@ def stall_an_installation(cluster: Cluster) -> Member:
     return away
 
 
-def test_an_installation_is_finished_before_a_stop(run: Run) -> None:
+def test_an_installation_is_finished_before_a_shutdown(run: Run) -> None:
     with Cluster(run, options=[SMALL_LOG], seam=True) as cluster:
         away = stall_an_installation(cluster)
 
@@ -42,7 +42,7 @@ def test_an_installation_is_finished_before_a_stop(run: Run) -> None:
         cluster.expect_whole()
 
 
-def test_an_installation_that_is_cut_short_is_begun_anew(run: Run) -> None:
+def test_an_interrupted_installation_starts_again(run: Run) -> None:
     with Cluster(run, options=[SMALL_LOG], seam=True) as cluster:
         away = stall_an_installation(cluster)
 
@@ -69,14 +69,14 @@ def test_no_removal_relies_on_a_member_that_installs(run: Run) -> None:
 
 
 def leave_behind_with_unwritten_rows(cluster: Cluster, away: Member) -> None:
-    """All are stopped then, and its files of rows find no room."""
+    """Makes `away` lag, with no disk space for its row files, and stops all members."""
     cluster.start()
     await_files(away)
     (away.seam.folder / 'rows-full').touch()
     cluster.write('unwritten', MIB, away)  # Its commit takes several writes.
     cluster.await_log_of(away)
     away.kill()
-    for number in range(24):  # More than a small log holds.
+    for number in range(24):  # These values are more than a small log holds.
         cluster.write(f'k{number}', MIB)
     cluster.stop()
 
@@ -95,7 +95,7 @@ def hold_a_snapshot_behind_a_commit(cluster: Cluster) -> None:
     await_that('it has fetched', lambda: away.alarm('snapshot-waiting-for-disk'))
 
 
-def test_a_member_that_holds_a_snapshot_tells_of_its_stall_and_learns_of_its_removal(run: Run) -> None:
+def test_a_member_that_holds_a_snapshot_reports_its_stall_and_learns_of_its_removal(run: Run) -> None:
     with Cluster(run, options=[SMALL_LOG], seam=True) as cluster:
         other, _, away = cluster.members
         hold_a_snapshot_behind_a_commit(cluster)
@@ -108,7 +108,7 @@ def test_a_member_that_holds_a_snapshot_tells_of_its_stall_and_learns_of_its_rem
         assert away.wait() == 0
 
 
-def test_a_member_that_can_write_nothing_learns_of_its_removal_and_ends_well(run: Run) -> None:
+def test_a_member_that_can_write_nothing_learns_of_its_removal_and_exits_cleanly(run: Run) -> None:
     with Cluster(run, seam=True) as cluster:
         other, _, full = cluster.members
         # A leak check needs an orderly exit, which would wait for the blocked writer.
@@ -129,7 +129,7 @@ def test_a_member_that_can_write_nothing_learns_of_its_removal_and_ends_well(run
         assert full.wait() == 0 and full.log().count('this member was removed') == 2
 
 
-def test_a_snapshot_ends_no_stale_reads_beside_a_commit_that_finds_no_room(run: Run) -> None:
+def test_stale_reads_continue_while_a_snapshot_waits_for_a_commit_on_a_full_disk(run: Run) -> None:
     with Cluster(run, options=[SMALL_LOG], seam=True) as cluster:
         *others, away = cluster.members
         hold_a_snapshot_behind_a_commit(cluster)

@@ -1,4 +1,4 @@
-"""A member's disk stalls at a write that is no vote. The member goes on answering."""
+"""A member's disk stalls on a write that is not a vote. The member keeps responding."""
 from concurrent.futures import ThreadPoolExecutor
 
 from e2e.storage.helpers import TABLES, gives_a_backup, leader_first
@@ -9,14 +9,14 @@ from support.run import Run
 
 
 def restart_beside_a_stall(restarted: Member, stalled: Member) -> None:
-    """Only the tables of the log stall. The journal still takes votes."""
+    """Only the tables of the log stall. The journal still accepts votes."""
     restarted.kill()
     stalled.seam.arm(1, 'stall-alone', TABLES)
     restarted.start()
     await_that('its start is not noted', lambda: 'is waiting for its disk' in restarted.log())
 
 
-def test_a_follower_serves_while_it_notes_the_start_of_another(run: Run) -> None:
+def test_a_follower_serves_while_it_records_the_start_of_another(run: Run) -> None:
     with Cluster(run, seam=True) as cluster:
         _, stalled, restarted = leader_first(cluster)
         welcome = f'connected to member member={stalled.status()["member_id"]}'
@@ -31,7 +31,7 @@ def test_a_follower_serves_while_it_notes_the_start_of_another(run: Run) -> None
         cluster.expect_whole()
 
 
-def test_a_leader_that_cannot_note_a_start_hands_over(run: Run) -> None:
+def test_a_leader_that_cannot_record_a_start_transfers_leadership(run: Run) -> None:
     with Cluster(run, seam=True) as cluster:
         stalled, _, restarted = leader_first(cluster)
 
@@ -44,7 +44,7 @@ def test_a_leader_that_cannot_note_a_start_hands_over(run: Run) -> None:
         cluster.expect_whole()
 
 
-def test_nobody_counts_on_a_member_whose_tables_stall(run: Run) -> None:
+def test_a_member_whose_tables_stall_is_reported_as_unwritable(run: Run) -> None:
     with Cluster(run, seam=True) as cluster:
         leader, stalled, _ = leader_first(cluster)
         stalled.seam.arm(1, 'stall-alone', TABLES)
@@ -57,7 +57,7 @@ def test_nobody_counts_on_a_member_whose_tables_stall(run: Run) -> None:
         await_that('it is over', lambda: not leader.alarm('member-disk-unwritable'))
 
 
-def test_a_leader_whose_tables_stall_leads_on_while_a_successor_would_need_them(run: Run) -> None:
+def test_a_leader_whose_tables_stall_stays_the_leader_while_an_election_would_need_them(run: Run) -> None:
     with Cluster(run, options=['--election-timeout=5s'], seam=True) as cluster:
         leader, other, away = leader_first(cluster)
         away.kill()
@@ -69,7 +69,7 @@ def test_a_leader_whose_tables_stall_leads_on_while_a_successor_would_need_them(
         assert all(cluster.put('k', through=other).ok for _ in range(20))
 
 
-def test_a_reservation_that_stalls_holds_up_no_backup(run: Run) -> None:
+def test_a_stalled_reservation_delays_no_backup(run: Run) -> None:
     with Cluster(run, 1, seam=True) as cluster:
         member, = leader_first(cluster)
         member.seam.arm(1, 'stall-alone', 'reserve:root%data%log')
@@ -79,7 +79,7 @@ def test_a_reservation_that_stalls_holds_up_no_backup(run: Run) -> None:
         assert gives_a_backup(run, member, '--stale')
 
 
-def test_a_follower_that_takes_no_more_values_sends_its_clients_on(run: Run) -> None:
+def test_a_follower_that_accepts_no_more_values_turns_its_clients_away(run: Run) -> None:
     with ThreadPoolExecutor() as pool, Cluster(run, seam=True) as cluster:
         leader, stalled, _ = leader_first(cluster)
         assert leader.ask('PUT', '/v1/locks/a?ttl=5m').ok
@@ -90,7 +90,7 @@ def test_a_follower_that_takes_no_more_values_sends_its_clients_on(run: Run) -> 
         await_that('it drops values', lambda: cluster.put('k', MIB, leader).ok
                    and stalled.metric('gavel_peer_messages_dropped_total') > 10, 300)
 
-        assert waiter.result(60).status == 504  # Its place stays in the queue, so the outcome is open.
+        assert waiter.result(60).status == 504  # The waiter stays in the queue, so the outcome is unknown.
         assert b'the disk has not completed a write' in stalled.ask('GET', '/readyz').body
         assert stalled.ask('GET', '/v1/config/before').status == 503
         assert cluster.put('x', through=stalled).status == 503
@@ -99,7 +99,7 @@ def test_a_follower_that_takes_no_more_values_sends_its_clients_on(run: Run) -> 
         cluster.expect_whole()
 
 
-def test_a_leader_does_not_hand_over_for_a_learner_where_nobody_could_be_elected(run: Run) -> None:
+def test_a_leader_does_not_step_down_for_a_learner_when_no_successor_could_be_elected(run: Run) -> None:
     with Cluster(run, options=['--election-timeout=2s'], seam=True) as cluster:
         leader, other, away = leader_first(cluster)
         learner = cluster.add('learner')
@@ -115,7 +115,7 @@ def test_a_leader_does_not_hand_over_for_a_learner_where_nobody_could_be_elected
         assert cluster.put('k', through=other).ok
 
 
-def test_a_removed_member_answers_while_it_notes_its_removal(run: Run) -> None:
+def test_a_removed_member_responds_while_it_records_its_removal(run: Run) -> None:
     with Cluster(run, seam=True) as cluster:
         leader, stalled, _ = leader_first(cluster)
         stalled.seam.arm(1, 'stall')

@@ -1,4 +1,4 @@
-"""A member starts with much in its log that its stored state lacks."""
+"""A member starts with a long log that its stored state does not include yet."""
 import subprocess
 from pathlib import Path
 
@@ -41,7 +41,7 @@ def test_a_long_log_needs_no_memory_and_does_not_grow_with_each_start(run: Run) 
 
         cluster.start()
 
-        assert SANITIZED or peak_mib(member) < 700, peak_mib(member)  # The past of the key has 256 MiB.
+        assert SANITIZED or peak_mib(member) < 700, peak_mib(member)  # The key's history takes 256 MiB.
         await_that('its commit stalls again', member.seam.fired)
         taken = next((count for count in range(300) if not takes_a_mib()), None)
         assert taken is not None and taken > 200, taken
@@ -50,7 +50,7 @@ def test_a_long_log_needs_no_memory_and_does_not_grow_with_each_start(run: Run) 
         cluster.expect_whole()
 
 
-def test_a_long_log_of_large_values_becomes_one_file_without_a_merge(run: Run) -> None:
+def test_a_long_log_of_large_values_becomes_one_file_without_a_compaction(run: Run) -> None:
     with Cluster(run, 1, seam=True) as cluster:
         member = start_with_a_stalled_commit(cluster)
         for number in range(140):
@@ -69,7 +69,7 @@ def test_a_long_log_of_large_values_becomes_one_file_without_a_merge(run: Run) -
         cluster.expect_whole()
 
 
-def test_a_founding_that_only_the_log_holds_is_committed_though_commands_keep_coming(run: Run) -> None:
+def test_a_bootstrap_that_only_the_log_holds_is_committed_although_commands_keep_coming(run: Run) -> None:
     with Cluster(run, 1, ['--first-revision=1'], seam=True) as cluster:
         member, = cluster.members
         member.seam.arm(1, 'stall-alone', '.rows.new')
@@ -81,7 +81,7 @@ def test_a_founding_that_only_the_log_holds_is_committed_though_commands_keep_co
 
         cluster.start()
 
-        # A member that is not quiet would wait for a minute.
+        # A busy member would otherwise wait for a minute.
         await_that('it commits', lambda: cluster.put('busy').ok and member.status()['durable_applied'], 20)
 
 

@@ -1,1 +1,1 @@
-"""TLS, certificates and the Unix socket."""
+"""These tests cover TLS, certificates and the Unix socket."""

@@ -1,4 +1,4 @@
-"""Helpers that several TLS tests share."""
+"""Several TLS tests share these helpers."""
 import socket
 import subprocess
 from pathlib import Path
@@ -23,7 +23,10 @@ def plain_members(member: Member) -> object:
 
 
 def has_alarm_with(member: Member, code: str, name: str, *words: str) -> bool:
-    """One alarm with this code has all the words in the named value. Each port raises its own alarms."""
+    """Returns whether an alarm with this code has all the words in the named value.
+
+    Each port raises its own alarms.
+    """
     return any(each['code'] == code and all(part in each['values'][name] for part in words)
                for each in member.status()['active_alarms'])
 

@@ -1,4 +1,4 @@
-"""What `gavel cert ca`, `member` and `client` make, and what they refuse."""
+"""These tests cover what `gavel cert ca`, `member` and `client` create, and what they reject."""
 import contextlib
 import ssl
 from concurrent.futures import ThreadPoolExecutor
@@ -20,7 +20,7 @@ def context_of(shop: Workshop, protocol: ssl._SSLMethod, own: str, trusted: str)
 
 
 def refusal_of_handshake(shop: Workshop, host: str, caller: str, callers_ca: str) -> str:
-    """The caller dials n1 by that host. Empty: both accept each other."""
+    """Connects to n1 under this host name, and returns the verification error, or '' on success."""
     there, back = ssl.MemoryBIO(), ssl.MemoryBIO()
     client = context_of(shop, ssl.PROTOCOL_TLS_CLIENT, caller, 'member-ca')
     server = context_of(shop, ssl.PROTOCOL_TLS_SERVER, 'members/n1', callers_ca)
@@ -36,7 +36,7 @@ def refusal_of_handshake(shop: Workshop, host: str, caller: str, callers_ca: str
 
 
 @pytest.mark.smoke
-def test_members_and_clients_shake_hands_and_no_client_passes_for_a_member(run: Run) -> None:
+def test_members_and_clients_complete_handshakes_and_no_client_can_pose_as_a_member(run: Run) -> None:
     with Workshop(run) as shop:
         for line in 'ca', 'member n1 --host n1.test,10.8.0.1 --host ::1', 'member n2 --host b', 'client n2':
             shop.cert(line)
@@ -49,7 +49,7 @@ def test_members_and_clients_shake_hands_and_no_client_passes_for_a_member(run: 
         assert 'SSL server : No' in purposes and 'SSL client CA : No' in purposes
 
 
-def test_only_the_owner_may_read_what_is_made(run: Run) -> None:
+def test_only_the_owner_may_read_the_created_files(run: Run) -> None:
     with Workshop(run) as shop:
         for line in 'ca', 'member ca --host a', 'client ca':
             shop.cert(line)
@@ -58,7 +58,7 @@ def test_only_the_owner_may_read_what_is_made(run: Run) -> None:
             assert path.stat().st_mode & 0o777 == (0o700 if path.is_dir() else 0o600), path
 
 
-def test_a_certificate_lasts_as_asked_and_no_longer_than_its_ca(run: Run) -> None:
+def test_a_certificate_lasts_as_requested_and_no_longer_than_its_ca(run: Run) -> None:
     with Workshop(run) as shop:
         for line, days in ('ca', 3650), ('client a', 365), ('ca --dir long --days 36500', 36500):
             before = datetime.now(timezone.utc).replace(microsecond=0)
@@ -114,7 +114,7 @@ def test_a_renewal_loses_nothing_but_the_old_certificate(run: Run) -> None:
         shop.expect_refusal('client c --renew', 'is a CA certificate')
 
 
-def test_of_commands_that_race_one_wins_whole(run: Run) -> None:
+def test_exactly_one_of_several_concurrent_commands_succeeds(run: Run) -> None:
     with Workshop(run) as shop, ThreadPoolExecutor(8) as pool:
         for line in 'ca', 'member n1 --host a', 'client a':
             codes = [ran.returncode for ran in pool.map(lambda each: shop.call(*each.split()), 8 * [line])]
@@ -130,7 +130,7 @@ def test_hosts_are_read_as_people_type_them(run: Run) -> None:
         assert (shown['dns_names'], shown['ip_addresses']) == (['a.test'], ['fd00::1'])
 
 
-def test_unfit_words_are_usage_errors(run: Run) -> None:
+def test_invalid_arguments_are_usage_errors(run: Run) -> None:
     with Workshop(run) as shop:
         shop.cert('ca')
         for host in '10.0.0.256', '*.test', 'a..b', 'bücher.test', 'fe80::1%eth0', 64 * 'a', 127 * 'a.' + 'a':
@@ -148,7 +148,7 @@ def test_unfit_words_are_usage_errors(run: Run) -> None:
             shop.expect_refusal(f'client a --days={days}', '--days', 2)
 
 
-def test_a_ca_that_openssl_made_signs_too(run: Run) -> None:
+def test_a_ca_that_openssl_created_can_sign_too(run: Run) -> None:
     for key in '-newkey rsa:2048 -noenc', '-newkey ed25519 -noenc', NEW_KEY:
         with Workshop(run) as shop:
             shop.openssl(f'req -x509 {key} -subj /CN=own -keyout client-ca.key -out client-ca.crt')
@@ -156,7 +156,7 @@ def test_a_ca_that_openssl_made_signs_too(run: Run) -> None:
             shop.openssl('verify -auth_level 2 -purpose sslclient -CAfile client-ca.crt clients/a.crt')
 
 
-def test_a_ca_that_cannot_sign_is_named(run: Run) -> None:
+def test_a_ca_that_cannot_sign_is_rejected_with_the_cause(run: Run) -> None:
     with Workshop(run) as shop:
         line = 'client a --dir .'
         shop.openssl(f'req -x509 {NEW_KEY} -subj /CN=own -keyout own.key -out client-ca.crt')
@@ -166,7 +166,7 @@ def test_a_ca_that_cannot_sign_is_named(run: Run) -> None:
         shop.openssl('genpkey -algorithm x25519 -out client-ca.key')
         shop.expect_refusal(line, 'unsuitable for TLS')
         own = (shop.folder / 'own.key').read_text()
-        secret = own.splitlines()[2]  # This line begins within the private number.
+        secret = own.splitlines()[2]  # This line begins within the private key's number.
         for text, cause in (own.replace(secret, 'AAAAAAAA' + secret[8:]), 'corrupt'), (2 * own, 'than one'):
             (shop.folder / 'client-ca.key').write_text(text)
             shop.expect_refusal(line, cause)

@@ -1,4 +1,4 @@
-"""What `gavel cert show` reads, and what it says of other files."""
+"""These tests cover what `gavel cert show` reads, and what it reports for other files."""
 import ssl
 import textwrap
 from datetime import datetime
@@ -11,7 +11,7 @@ def two_certificates(shop: Workshop) -> list[str]:
     return [(shop.folder / made['file']).read_text() for made in shop.cert('ca')]
 
 
-def test_it_tells_what_openssl_tells(run: Run) -> None:
+def test_it_reports_the_same_as_openssl(run: Run) -> None:
     with Workshop(run) as shop:
         shop.openssl(f'req -x509 {NEW_KEY} -utf8 -subj /O=o/CN=Zoë -days 200000 -keyout key -out crt',
                      '-addext', 'subjectAltName=DNS:*.a.test,IP:::1,URI:spiffe://a/b,email:a@a.test')
@@ -28,7 +28,7 @@ def test_it_tells_what_openssl_tells(run: Run) -> None:
         assert shop.cert('show crt')[0]['state'] == 'expired'
 
 
-def test_files_as_people_save_and_join_them_read_like_clean_ones(run: Run) -> None:
+def test_reformatted_and_concatenated_files_read_like_clean_ones(run: Run) -> None:
     with Workshop(run) as shop:
         first, second = two_certificates(shop)
         both, key = first + second, (shop.folder / 'certs/member-ca.key').read_text()
@@ -43,7 +43,7 @@ def test_files_as_people_save_and_join_them_read_like_clean_ones(run: Run) -> No
             each['sha256'] for each in clean]
 
 
-def test_other_files_get_their_cause_named(run: Run) -> None:
+def test_an_invalid_file_is_rejected_with_the_cause(run: Run) -> None:
     with Workshop(run) as shop:
         first, second = two_certificates(shop)
         lines, after = second.splitlines(keepends=True), first.count('\n') + 1
@@ -76,7 +76,7 @@ def test_other_files_get_their_cause_named(run: Run) -> None:
         assert shop.call('show', '--', key).stderr == 'gavel: expected a file name, not PEM data\n'
 
 
-def test_the_table_names_each_certificate_within_bounds(run: Run) -> None:
+def test_the_table_limits_the_length_of_each_row(run: Run) -> None:
     with Workshop(run) as shop:
         hosts = ','.join(f'DNS:host-{at}.test' for at in range(200))
         shop.openssl(f'req -x509 {NEW_KEY} -keyout key -out crt -subj /O=o -addext subjectAltName={hosts}')
@@ -85,7 +85,7 @@ def test_the_table_names_each_certificate_within_bounds(run: Run) -> None:
         assert len(shop.cert('show crt')[0]['dns_names']) == 200
 
 
-def test_a_name_drives_no_terminal(run: Run) -> None:
+def test_a_name_cannot_inject_terminal_escapes(run: Run) -> None:
     with Workshop(run) as shop:
         shop.openssl(f'req -x509 {NEW_KEY} -keyout key -out crt -subj', '/CN=a\x1b[2J\nb')
         assert shop.call('show', 'crt').stdout.splitlines()[1].startswith(r'a\x1b[2J\nb ')

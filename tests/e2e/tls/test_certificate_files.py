@@ -1,4 +1,4 @@
-"""Options, files and their dates."""
+"""These tests cover the TLS options, the files that they name, and the validity dates in those files."""
 import json
 import os
 import re
@@ -71,7 +71,7 @@ def test_a_start_names_what_is_wrong(run: Run) -> None:
         expect_refused_start(member, 'gaveld: expected the path of a file, not its content', 2)
 
 
-def test_files_are_read_as_people_save_them(run: Run) -> None:
+def test_files_are_read_in_any_common_encoding(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         for option, encoding in ('tls-cert', 'utf-16'), ('peer-cert', 'utf-8-sig'), ('peer-ca', 'utf-16-be'):
@@ -120,7 +120,7 @@ def test_a_broken_file_leaves_the_old_one_in_force(run: Run) -> None:
         assert name_shown(cluster) == 'mended'
 
 
-def test_a_change_that_lets_clients_pass_for_members_is_not_taken(run: Run) -> None:
+def test_a_change_that_lets_clients_pose_as_members_is_rejected(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         cluster.start()
@@ -130,7 +130,7 @@ def test_a_change_that_lets_clients_pass_for_members_is_not_taken(run: Run) -> N
         assert len(member.status()['tls']['peers']['authorities']) == 1
 
 
-def test_a_reload_takes_other_files_but_no_other_mode(run: Run) -> None:
+def test_a_reload_accepts_other_files_but_no_other_mode(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         member, config = cluster.members[0], cluster.folder / 'config.toml'
         config.write_text(f'tls-cert = "{cluster.member_ca.sign("first", LOOPBACK)}"')
@@ -150,7 +150,7 @@ def test_a_reload_takes_other_files_but_no_other_mode(run: Run) -> None:
             assert name_shown(cluster) == 'third' and cluster.ask_with(None).status == 400
 
 
-def test_an_alarm_comes_before_a_date(run: Run) -> None:
+def test_an_alarm_is_raised_before_a_certificate_expires(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         member = cluster.members[0]
@@ -170,14 +170,14 @@ def test_an_alarm_comes_before_a_date(run: Run) -> None:
                     for each in cluster.findings('alarm')] == [True] * alarms, (begins, ends)
 
 
-def test_a_plain_member_tells_nothing_of_tls(run: Run) -> None:
+def test_a_plaintext_member_reports_nothing_about_tls(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.start()
         assert 'tls' not in cluster.members[0].status()
         assert b'gavel_tls' not in cluster.members[0].ask('GET', '/metrics').body
 
 
-def test_a_certificate_within_its_grace_is_not_given_up_for_an_early_one(run: Run) -> None:
+def test_a_certificate_within_its_grace_is_not_replaced_by_one_that_is_not_yet_valid(run: Run) -> None:
     with TlsCluster(run, 1, ['--peer-cert-grace=72h']) as cluster:
         cluster.secure()
         member = cluster.members[0]
@@ -187,7 +187,7 @@ def test_a_certificate_within_its_grace_is_not_given_up_for_an_early_one(run: Ru
         await_that('it alarms', lambda: member.alarm('tls-reload-failed'))
 
 
-def test_one_file_for_both_ports_is_taken_or_left_at_both(run: Run) -> None:
+def test_one_file_for_both_ports_is_accepted_or_rejected_at_both(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         member, below = cluster.members[0], Authority(cluster.folder / 'below', parent=cluster.member_ca)
@@ -197,7 +197,7 @@ def test_one_file_for_both_ports_is_taken_or_left_at_both(run: Run) -> None:
         leaf = below.sign('n1', LOOPBACK)
         replace(file, leaf.with_suffix('.crt'), leaf.with_suffix('.key'))
         await_that('it alarms', lambda: reload_failed(member, '--tls-cert: '))
-        # Nobody has asked it to keep the address of its listener in the certificate.
+        # No option requires the address of its listener to stay in the certificate.
         assert member.context
         member.context.check_hostname = False
         replace(file, below.sign('n1', 'DNS:gavel1.example'))
@@ -206,7 +206,7 @@ def test_one_file_for_both_ports_is_taken_or_left_at_both(run: Run) -> None:
         await_that('it alarms', lambda: reload_failed(member, '--tls-cert: '))
 
 
-def test_no_file_is_taken_that_would_shut_the_member_out(run: Run) -> None:
+def test_no_file_is_accepted_that_would_lock_the_member_out(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         member, root = cluster.members[0], cluster.member_ca
@@ -225,7 +225,7 @@ def test_no_file_is_taken_that_would_shut_the_member_out(run: Run) -> None:
             await_that('the alarm ends', lambda: not member.status()['active_alarms'])
 
 
-def test_an_expired_ca_vouches_for_no_renewal_and_hides_no_end(run: Run) -> None:
+def test_an_expired_ca_validates_no_renewal_and_hides_no_expiry_alarm(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         member, old = cluster.members[0], Authority(cluster.folder / 'old')
@@ -238,7 +238,7 @@ def test_an_expired_ca_vouches_for_no_renewal_and_hides_no_end(run: Run) -> None
                    and reload_failed(member, '--tls-cert: '))
 
 
-def test_a_longer_grace_puts_no_refused_file_in_force(run: Run) -> None:
+def test_a_longer_grace_puts_no_rejected_file_in_force(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         member, config = cluster.members[0], cluster.folder / 'config.toml'
@@ -252,7 +252,7 @@ def test_a_longer_grace_puts_no_refused_file_in_force(run: Run) -> None:
         assert member.alarm('tls-reload-failed')
 
 
-def test_an_expired_way_to_an_old_root_stops_no_start(run: Run) -> None:
+def test_an_expired_chain_to_an_old_root_prevents_no_start(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         middle = Authority(cluster.folder / 'middle', parent=cluster.member_ca)

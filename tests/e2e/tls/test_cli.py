@@ -1,4 +1,4 @@
-"""gavel over TLS."""
+"""These tests run gavel over TLS."""
 import os
 import signal
 import subprocess
@@ -24,7 +24,7 @@ def test_its_own_certificates_make_a_secure_cluster(run: Run) -> None:
             give(member, 'tls-client-ca', made / 'client-ca.crt')
             give(member, 'peer-ca', made / 'member-ca.crt')
             member.start()
-        # One endpoint, without a scheme. The doctor finds the others.
+        # gavel gets one endpoint without a scheme. The doctor finds the others.
         flags = f'--endpoint 127.0.0.1:{member.port} --ca {made}/member-ca.crt --cert {made}/clients/me.crt'
         await_that('all are well', lambda: (ran := cluster.gavel(f'{flags} doctor')).returncode == 0
                    and 'healthy: 3 members' in ran.stdout)
@@ -34,7 +34,7 @@ def test_its_own_certificates_make_a_secure_cluster(run: Run) -> None:
         assert cluster.gavel(f'__complete fish {flags} get a').stdout.startswith('a')
 
 
-def test_it_says_why_it_is_not_served(run: Run) -> None:
+def test_it_reports_why_a_connection_is_rejected(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         cluster.start()
@@ -56,14 +56,14 @@ def test_it_says_why_it_is_not_served(run: Run) -> None:
         assert cluster.members[0].status()['keys'] == 0
 
 
-def test_it_never_falls_back_to_plain(run: Run) -> None:
+def test_it_never_falls_back_to_plaintext(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.start()
         ran = cluster.gavel(f'put a 1 --endpoint 127.0.0.1:{cluster.members[0].port}')
         assert ran.returncode == 125 and 'it does not use TLS' in ran.stderr, ran
 
 
-def test_a_name_in_the_subject_is_no_host(run: Run) -> None:
+def test_a_name_in_the_subject_does_not_count_as_a_host(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         member = cluster.members[0]
@@ -72,7 +72,7 @@ def test_a_name_in_the_subject_is_no_host(run: Run) -> None:
         assert 'does not name the host' in cluster.gavel(f'status --endpoint localhost:{member.port}').stderr
 
 
-def test_it_passes_over_a_member_that_never_shakes_hands(run: Run) -> None:
+def test_it_skips_a_member_that_never_completes_the_handshake(run: Run) -> None:
     with TlsCluster(run) as cluster:
         cluster.secure()
         cluster.start()
@@ -104,7 +104,7 @@ def test_a_watch_survives_the_rotation_of_its_certificate(run: Run) -> None:
             watch.wait()
 
 
-def test_it_passes_over_a_member_that_turns_it_away(run: Run) -> None:
+def test_it_skips_a_member_that_rejects_it(run: Run) -> None:
     with TlsCluster(run) as cluster:
         cluster.secure_clients(cluster.members[0])
         cluster.start()
@@ -113,7 +113,7 @@ def test_it_passes_over_a_member_that_turns_it_away(run: Run) -> None:
             assert (ran := cluster.gavel(line, GAVEL_ENDPOINTS=plain)).returncode == 0, ran
 
 
-def test_it_doubts_a_write_only_if_it_was_sent(run: Run) -> None:
+def test_it_reports_an_unknown_outcome_only_for_a_write_that_was_sent(run: Run) -> None:
     with TlsCluster(run) as cluster:
         silent, strict, _ = cluster.members
         cluster.secure_clients(strict)
@@ -125,7 +125,7 @@ def test_it_doubts_a_write_only_if_it_was_sent(run: Run) -> None:
             assert ran.returncode == 125 and ('may have been applied' in ran.stderr) == is_doubted, ran
 
 
-def test_the_doctor_tells_a_mismatch_from_an_outage(run: Run) -> None:
+def test_the_doctor_distinguishes_a_mismatch_from_an_outage(run: Run) -> None:
     with TlsCluster(run, options=['--tls=prefer']) as cluster:
         cluster.secure()
         first, second, third = cluster.members
@@ -154,7 +154,7 @@ def test_the_doctor_counts_a_client_with_the_certificate_of_a_member(run: Run) -
         cluster.await_advice('ca-next', 'from --peer-ca would disconnect backup')
 
 
-def test_a_missing_file_costs_no_lock_while_a_plain_endpoint_serves(run: Run) -> None:
+def test_a_missing_file_costs_no_lock_while_a_plaintext_endpoint_serves(run: Run) -> None:
     with TlsCluster(run) as cluster:
         cluster.start()
         schemes = 'http', 'https', 'http'

@@ -1,4 +1,4 @@
-"""The clients' port."""
+"""These tests cover TLS on the client port."""
 import ctypes
 import os
 import re
@@ -36,7 +36,7 @@ def refusal_of(cluster: TlsCluster, context: ssl.SSLContext) -> str:
         return error.reason
 
 
-def test_a_stranger_gets_yes_or_no_and_nothing_else(run: Run) -> None:
+def test_an_unauthenticated_client_gets_only_the_health_probes(run: Run) -> None:
     with one_member(run) as cluster:
         for context, status, code in [(None, 400, 'tls-required'),
                                       (cluster.context(None), 403, 'certificate-required')]:
@@ -52,7 +52,7 @@ def test_a_stranger_gets_yes_or_no_and_nothing_else(run: Run) -> None:
         assert told.count(b'Gavel-Revision: 0\r\nGavel-Leader: none') == 2
 
 
-def test_only_a_current_certificate_of_the_ca_passes(run: Run) -> None:
+def test_only_a_valid_certificate_of_the_ca_is_accepted(run: Run) -> None:
     with one_member(run) as cluster:
         own, other = cluster.client_ca, Authority(cluster.folder / 'other', 'client-ca')
         below = Authority(cluster.folder / 'below', parent=own)
@@ -76,7 +76,7 @@ def test_only_a_current_certificate_of_the_ca_passes(run: Run) -> None:
         assert cluster.members[0].metric('gavel_tls_handshakes_failed_total') == 12
 
 
-def test_an_optional_certificate_may_lack_but_not_be_wrong(run: Run) -> None:
+def test_an_optional_certificate_may_be_absent_but_not_invalid(run: Run) -> None:
     with one_member(run, '--tls-client=optional') as cluster:
         assert cluster.ask_with(cluster.context(None)).ok
         wrong = Authority(cluster.folder / 'other').sign('tester')
@@ -84,7 +84,7 @@ def test_an_optional_certificate_may_lack_but_not_be_wrong(run: Run) -> None:
 
 
 @pytest.mark.smoke
-def test_a_revocation_ends_the_watch_of_that_client_alone(run: Run) -> None:
+def test_a_revocation_closes_only_the_watch_of_that_client(run: Run) -> None:
     with one_member(run) as cluster:
         stolen = cluster.client_ca.sign('stolen')
         with (cluster.dial(cluster.context(stolen)) as thief,
@@ -94,12 +94,12 @@ def test_a_revocation_ends_the_watch_of_that_client_alone(run: Run) -> None:
                 read_until(each, b'\r\n\r\n')
             renew(cluster.members[0], 'tls-client-crl', cluster.client_ca.revoke(stolen))
             cluster.write('after')
-            thief.settimeout(10)  # Sooner than a bookmark comes.
+            thief.settimeout(10)  # The timeout is shorter than the interval of bookmarks.
             assert b'after' not in read_all(thief)
             read_until(tester, b'after')
 
 
-def test_a_revocation_ends_a_silent_watch_and_a_wait(run: Run) -> None:
+def test_a_revocation_ends_an_idle_watch_and_a_wait(run: Run) -> None:
     with one_member(run) as cluster:
         member, silent, waiting = cluster.members[0], *map(cluster.client_ca.sign, ('silent', 'waiting'))
         after = member.status()['applied']
@@ -116,7 +116,7 @@ def test_a_revocation_ends_a_silent_watch_and_a_wait(run: Run) -> None:
             assert b'after' not in read_all(second)
 
 
-def test_old_versions_and_weak_ciphers_are_refused(run: Run) -> None:
+def test_old_versions_and_weak_ciphers_are_rejected(run: Run) -> None:
     with one_member(run) as cluster:
         member = cluster.members[0]
         renew(member, 'tls-cert', cluster.member_ca.sign('n1', LOOPBACK, new_key='-newkey rsa:2048 -noenc'))
@@ -138,7 +138,7 @@ def test_no_session_is_resumed(run: Run) -> None:
             assert b'member_id' in told.stdout and told.returncode == 0 and not kept.exists(), told
 
 
-def test_slow_handshakes_hold_up_nobody_and_end(run: Run) -> None:
+def test_slow_handshakes_delay_no_client_and_time_out(run: Run) -> None:
     with one_member(run, '--header-timeout=2s') as cluster, ExitStack() as stack:
         slow = [stack.enter_context(socket.create_connection(('127.0.0.1', cluster.members[0].port), 30))
                 for _ in range(200)]
@@ -160,13 +160,13 @@ def test_a_handshake_may_come_byte_by_byte(run: Run) -> None:
                 except ssl.SSLWantReadError:
                     for at, byte in enumerate(going.read()):
                         connection.sendall(bytes([byte]))
-                        # The member has looked at this byte by the time that it has answered another.
+                        # The member has read this byte by the time it has responded to another request.
                         assert at > 4 or cluster.ask_with(None).ok
                     coming.write(more := connection.recv(1 << 16))
                     assert more
 
 
-def test_large_values_pass_both_ways_when_sent_ahead(run: Run) -> None:
+def test_large_values_pass_both_ways_in_pipelined_requests(run: Run) -> None:
     with one_member(run) as cluster:
         for size in 1, 16_000, 16_384, 16_385, 1 << 20:
             value = os.urandom(size)
@@ -177,7 +177,7 @@ def test_large_values_pass_both_ways_when_sent_ahead(run: Run) -> None:
                 assert read_all(connection).count(b'\r\n\r\n' + value) == 12, size
 
 
-def test_a_wait_ends_with_its_client(run: Run) -> None:
+def test_a_wait_ends_when_its_client_disconnects(run: Run) -> None:
     with one_member(run) as cluster:
         member = cluster.members[0]
         assert member.ask('PUT', '/v1/locks/held?ttl=10m').ok
@@ -187,7 +187,7 @@ def test_a_wait_ends_with_its_client(run: Run) -> None:
         await_that('it has gone', lambda: member.metric('gavel_http_waiting') == 0)
 
 
-def test_one_connection_too_many_is_told_so(run: Run) -> None:
+def test_a_connection_beyond_the_limit_is_rejected_as_overloaded(run: Run) -> None:
     with one_member(run, '--max-connections=2') as cluster:
         context = cluster.context(cluster.tester)
         await_that('none is open', lambda: cluster.members[0].metric('gavel_http_open_connections') == 1)
@@ -203,7 +203,7 @@ def test_curl_is_served(run: Run) -> None:
         assert subprocess.check_output(curl, timeout=60) == b'by curl'
 
 
-def test_handshakes_beyond_the_bound_wait_for_the_slow_ones_to_go(run: Run) -> None:
+def test_handshakes_beyond_the_limit_wait_until_slow_ones_are_closed(run: Run) -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     with one_member(run, '--header-timeout=10m') as cluster, ExitStack() as stack:
         slow = [stack.enter_context(socket.create_connection(('127.0.0.1', cluster.members[0].port), 30))
@@ -215,7 +215,7 @@ def test_handshakes_beyond_the_bound_wait_for_the_slow_ones_to_go(run: Run) -> N
 
 
 def is_served_after_key_updates(cluster: TlsCluster, count: int) -> bool:
-    """Python's ssl cannot change keys."""
+    """This calls libssl directly, because Python's ssl module cannot update keys."""
     library = ctypes.CDLL('libssl.so.3')
     for making in library.TLS_client_method, library.SSL_CTX_new, library.SSL_new:
         making.restype = ctypes.c_void_p
@@ -231,13 +231,13 @@ def is_served_after_key_updates(cluster: TlsCluster, count: int) -> bool:
         return bool(library.SSL_read(session, ctypes.create_string_buffer(1), 1) == 1)
 
 
-def test_a_flood_of_key_updates_ends_the_connection(run: Run) -> None:
+def test_a_flood_of_key_updates_closes_the_connection(run: Run) -> None:
     with one_member(run) as cluster:
         assert is_served_after_key_updates(cluster, 3)
         assert not is_served_after_key_updates(cluster, 3000)
 
 
-def test_a_goodbye_is_returned(run: Run) -> None:
+def test_a_close_notify_is_returned(run: Run) -> None:
     with one_member(run) as cluster, cluster.dial(cluster.context(None)) as connection:
         with connection.unwrap() as plain:
             assert read_all(plain) == b''

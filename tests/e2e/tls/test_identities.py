@@ -1,4 +1,4 @@
-"""A certificate speaks for the identity that lists it, and for no other."""
+"""A certificate authenticates the identity that lists it, and no other."""
 import signal
 from pathlib import Path
 
@@ -11,7 +11,7 @@ from support.tls import TlsCluster
 
 
 @pytest.mark.smoke
-def test_a_certificate_proves_its_identity_until_it_is_taken_away(run: Run) -> None:
+def test_a_certificate_authenticates_its_identity_until_it_is_unlisted(run: Run) -> None:
     with TlsCluster(run) as cluster:
         cluster.secure()
         member = cluster.members[0]
@@ -52,7 +52,7 @@ def test_a_certificate_proves_its_identity_until_it_is_taken_away(run: Run) -> N
         assert b'event: access' in stream.read()
 
 
-def test_a_member_that_is_behind_writes_and_audits_by_the_name_that_counts_now(run: Run) -> None:
+def test_a_lagging_member_authorises_and_audits_a_write_under_the_current_identity(run: Run) -> None:
     with TlsCluster(run) as cluster:
         cluster.secure()
         give_socket(cluster.members[0])
@@ -81,7 +81,7 @@ def test_a_member_that_is_behind_writes_and_audits_by_the_name_that_counts_now(r
             'identity=boss' in line and 'by-boss' in line for line in laggard.log().splitlines()))
 
 
-def test_a_wait_ends_with_401_when_its_certificate_becomes_anothers(run: Run) -> None:
+def test_a_wait_ends_with_401_when_its_certificate_moves_to_another_identity(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         member = cluster.members[0]

@@ -1,4 +1,5 @@
-"""From plain to TLS and from CA to CA, step by step as the doctor advises, while clients work."""
+"""A cluster migrates from plaintext to TLS and to new CAs as the doctor advises, while clients are working.
+"""
 import itertools
 import os
 import subprocess
@@ -16,7 +17,7 @@ from support.tls import LOOPBACK, TlsCluster, await_log, give, renew, set_option
 
 @contextmanager
 def writers(cluster: TlsCluster) -> Iterator[None]:
-    """One for each member. No key is written twice, so no write can hide the loss of another."""
+    """Runs one writer for each member. No key is written twice, so no write can hide the loss of another."""
     done = threading.Event()
 
     def write(member: Member) -> None:
@@ -58,7 +59,7 @@ def restart(cluster: TlsCluster, member: Member, option: str, value: str) -> Non
     cluster.start()
 
 
-def test_a_plain_cluster_moves_to_tls(run: Run) -> None:
+def test_a_plaintext_cluster_migrates_to_tls(run: Run) -> None:
     with TlsCluster(run) as cluster:
         cluster.start()
         first, *others = cluster.members
@@ -90,10 +91,10 @@ def test_a_plain_cluster_moves_to_tls(run: Run) -> None:
         assert cluster.findings('tls-next') == cluster.findings('alarm') == []
 
 
-def test_a_cluster_moves_to_other_cas(run: Run) -> None:
+def test_a_cluster_migrates_to_other_cas(run: Run) -> None:
     with TlsCluster(run) as cluster:
         cluster.secure()
-        # Both have the name of the old one, and give the same serial numbers.
+        # Each new CA has the name of the old one, and issues the same serial numbers.
         members = Authority(cluster.folder / 'new-members', 'member-ca')
         clients = Authority(cluster.folder / 'new-clients', 'client-ca')
         old_members, old_clients = cluster.member_ca, cluster.client_ca
@@ -126,7 +127,7 @@ def test_a_cluster_moves_to_other_cas(run: Run) -> None:
         assert not cluster.ask_with(cluster.context(old_clients.sign('late'))).status
 
 
-def test_prefer_outlasts_a_wrong_certificate_and_takes_up_tls_again(run: Run) -> None:
+def test_prefer_tolerates_an_invalid_certificate_and_returns_to_tls(run: Run) -> None:
     with TlsCluster(run, options=['--peer-tls=prefer']) as cluster:
         cluster.secure()
         first, _, third = cluster.members
@@ -140,7 +141,7 @@ def test_prefer_outlasts_a_wrong_certificate_and_takes_up_tls_again(run: Run) ->
         cluster.expect_whole()
 
 
-def test_prefer_takes_up_tls_when_a_certificate_has_become_valid(run: Run) -> None:
+def test_prefer_switches_to_tls_when_a_certificate_becomes_valid(run: Run) -> None:
     with TlsCluster(run, options=['--peer-tls=prefer']) as cluster:
         cluster.secure()
         give(cluster.members[2], 'peer-cert', cluster.member_ca.sign('n3', begins=8))

@@ -1,4 +1,4 @@
-"""gavel with the clusters of its config.toml."""
+"""gavel uses the named clusters in its config.toml."""
 import subprocess
 
 from support.authority import replace
@@ -6,7 +6,7 @@ from support.run import Run
 from support.tls import TlsCluster
 
 
-def test_each_cluster_is_asked_with_its_own_files(run: Run) -> None:
+def test_each_cluster_is_contacted_with_its_own_certificates(run: Run) -> None:
     with TlsCluster(run) as secure, TlsCluster(run, 1) as plain:
         secure.secure()
         secure.start()
@@ -25,7 +25,7 @@ def test_each_cluster_is_asked_with_its_own_files(run: Run) -> None:
             """)
 
         def gavel(line: str, **variables: str) -> subprocess.CompletedProcess[str]:
-            """GAVEL_CA and GAVEL_CERT name files that neither cluster takes."""
+            """GAVEL_CA and GAVEL_CERT name files that neither cluster accepts."""
             return plain.gavel(line, HOME=str(plain.folder), XDG_CONFIG_HOME='', GAVEL_ENDPOINTS='',
                                **variables)
 

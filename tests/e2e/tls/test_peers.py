@@ -1,4 +1,4 @@
-"""Only a member passes for a member."""
+"""Only a member can authenticate as a member."""
 import signal
 import ssl
 import time
@@ -27,7 +27,7 @@ def refusal_at_peer_port(cluster: TlsCluster, certificate: Path | None,
         return error.reason
 
 
-def test_the_peers_port_refuses_all_but_members(run: Run) -> None:
+def test_the_peer_port_accepts_only_members(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         stolen = cluster.member_ca.sign('n2')
@@ -49,7 +49,7 @@ def test_a_member_with_a_key_writes_no_core_dump(run: Run) -> None:
         assert not cluster.members[0].may_dump_core()
 
 
-def test_one_ca_for_all_needs_the_names_of_members(run: Run) -> None:
+def test_one_ca_for_members_and_clients_needs_peer_names(run: Run) -> None:
     with TlsCluster(run, options=['--peer-names=n1, n2,spiffe://example/n3']) as cluster:
         cluster.client_ca = cluster.member_ca
         cluster.tester = cluster.client_ca.sign('tester', LOOPBACK)
@@ -79,7 +79,7 @@ def test_a_certificate_names_the_member_or_its_host(run: Run) -> None:
         cluster.expect_whole()
 
 
-def test_a_plain_member_is_refused_and_both_say_why(run: Run) -> None:
+def test_a_plaintext_member_is_rejected_and_both_sides_log_why(run: Run) -> None:
     with TlsCluster(run) as cluster:
         cluster.secure()
         cluster.start()
@@ -94,7 +94,7 @@ def test_a_plain_member_is_refused_and_both_say_why(run: Run) -> None:
         assert not is_in(third)
 
 
-def test_a_revocation_cuts_a_member_off(run: Run) -> None:
+def test_a_revocation_disconnects_a_member(run: Run) -> None:
     with TlsCluster(run) as cluster:
         cluster.secure()
         for member in cluster.members:
@@ -114,7 +114,7 @@ def test_a_revocation_cuts_a_member_off(run: Run) -> None:
         cluster.expect_whole()
 
 
-def test_open_connections_outlive_the_date_and_new_ones_need_grace(run: Run) -> None:
+def test_open_connections_survive_an_expiry_and_new_ones_need_a_grace_period(run: Run) -> None:
     with TlsCluster(run) as cluster:
         cluster.secure()
         (config := cluster.folder / 'config.toml').write_text('')
@@ -141,7 +141,7 @@ def test_open_connections_outlive_the_date_and_new_ones_need_grace(run: Run) -> 
         cluster.expect_whole()
 
 
-def test_a_newcomer_joins_with_the_certificate_of_a_member(run: Run) -> None:
+def test_a_member_joins_with_its_peer_certificate(run: Run) -> None:
     with TlsCluster(run, options=['--log-retention=1000']) as cluster:
         cluster.secure()
         cluster.start()
@@ -161,7 +161,7 @@ def test_a_newcomer_joins_with_the_certificate_of_a_member(run: Run) -> None:
         assert cluster.gavel('member rm n4').returncode == 0 and newcomer.wait() == 0
 
 
-def test_a_killed_leader_is_known_dead(run: Run) -> None:
+def test_a_killed_leader_is_detected_as_down(run: Run) -> None:
     for mode in 'require', 'prefer':
         with TlsCluster(run, options=[f'--peer-tls={mode}']) as cluster:
             cluster.secure()
@@ -174,7 +174,7 @@ def test_a_killed_leader_is_known_dead(run: Run) -> None:
                     cluster.write('after', through=other)
 
 
-def test_a_certificate_of_another_member_is_not_taken_over(run: Run) -> None:
+def test_a_reload_rejects_the_certificate_of_another_member(run: Run) -> None:
     with TlsCluster(run) as cluster:
         cluster.secure()
         cluster.start()
@@ -192,7 +192,7 @@ def test_a_certificate_of_another_member_is_not_taken_over(run: Run) -> None:
         assert newcomer.wait() == 1 and 'does not name the member n4' in newcomer.log()
 
 
-def test_a_new_recorded_host_cuts_nobody_off_and_admits_a_newcomer(run: Run) -> None:
+def test_a_new_recorded_host_disconnects_no_member_and_a_new_member_can_join(run: Run) -> None:
     with TlsCluster(run) as cluster:
         for member in cluster.members:
             cluster.secure_peers(member)
@@ -214,7 +214,7 @@ def test_a_new_recorded_host_cuts_nobody_off_and_admits_a_newcomer(run: Run) -> 
         cluster.start()
 
 
-def test_a_ca_of_clients_far_below_the_members_vouches_for_no_member(run: Run) -> None:
+def test_a_client_ca_far_below_the_member_ca_authenticates_no_member(run: Run) -> None:
     with TlsCluster(run, 1, ['--peer-cert-grace=72h']) as cluster:
         middle = Authority(cluster.folder / 'middle', parent=cluster.member_ca)
         cluster.client_ca = Authority(cluster.folder / 'low', parent=middle)

@@ -1,4 +1,4 @@
-"""What a revocation list reaches, and what it does not."""
+"""These tests cover which certificates a revocation list applies to."""
 import signal
 import ssl
 from itertools import permutations
@@ -15,7 +15,7 @@ def passes(cluster: TlsCluster, certificate: Path) -> bool:
     return cluster.ask_with(cluster.context(certificate)).ok
 
 
-def test_a_list_of_either_port_counts_at_both(run: Run) -> None:
+def test_a_list_of_either_port_applies_to_both(run: Run) -> None:
     for one_ca in False, True:
         with TlsCluster(run, 1) as cluster:
             member = cluster.members[0]
@@ -55,7 +55,7 @@ def test_an_old_list_revokes_nothing_of_a_new_ca_with_its_name(run: Run) -> None
         cluster.secure()
         old, new = cluster.client_ca, Authority(cluster.folder / 'new', 'client-ca')
         new.sign('first')
-        # Both are the second that their CAs sign.
+        # Both certificates are the second that their CAs sign, so they have the same serial number.
         stolen, issuing = old.sign('stolen'), Authority(cluster.folder / 'issuing', parent=new)
         give(cluster.members[0], 'tls-client-ca', old.file, new.file, issuing.file, old.revoke(stolen))
         cluster.start()
@@ -66,7 +66,7 @@ def test_an_old_list_revokes_nothing_of_a_new_ca_with_its_name(run: Run) -> None
             assert passes(cluster, issuing.sign('client'))
 
 
-def test_an_alarm_names_the_file_of_a_doubtful_list(run: Run) -> None:
+def test_an_alarm_names_the_file_of_an_overdue_or_untrusted_list(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         member = cluster.members[0]
@@ -77,7 +77,7 @@ def test_an_alarm_names_the_file_of_a_doubtful_list(run: Run) -> None:
                    and has_alarm_with(member, 'crl-untrusted', 'file', '(--peer-crl)'))
 
 
-def test_neither_a_forged_list_nor_a_revoked_certificate_is_taken_over(run: Run) -> None:
+def test_a_reload_rejects_a_forged_list_and_a_revoked_certificate(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         member, stolen = cluster.members[0], cluster.member_ca.sign('n1')
@@ -90,7 +90,7 @@ def test_neither_a_forged_list_nor_a_revoked_certificate_is_taken_over(run: Run)
         assert not passes(cluster, stolen)
 
 
-def test_a_new_list_counts_beside_a_stray_one_and_for_a_certificate_that_comes_with_it(run: Run) -> None:
+def test_a_new_list_applies_despite_a_stray_one_and_to_a_certificate_reloaded_with_it(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         member, stolen = cluster.members[0], cluster.member_ca.sign('n1')
@@ -106,7 +106,7 @@ def test_a_new_list_counts_beside_a_stray_one_and_for_a_certificate_that_comes_w
         assert not passes(cluster, stolen)
 
 
-def test_a_forged_list_of_the_other_port_refuses_a_start(run: Run) -> None:
+def test_a_forged_list_of_the_other_port_prevents_a_start(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         member, forged = cluster.members[0], Authority(cluster.folder / 'forger', 'client-ca').revoke()
@@ -128,7 +128,7 @@ def test_a_revoked_certificate_replaces_no_expired_one(run: Run) -> None:
         await_that('it alarms', lambda: reload_failed(member, '--tls-cert: '))
 
 
-def test_a_list_reaches_the_cas_of_the_other_port(run: Run) -> None:
+def test_a_list_applies_to_the_cas_of_the_other_port(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         member, root = cluster.members[0], cluster.client_ca
@@ -153,7 +153,7 @@ def test_no_other_certificate_of_a_ca_hides_its_revocation(run: Run) -> None:
             assert not passes(cluster, middle.sign('client')) and not passes(cluster, low.sign('client'))
 
 
-def test_an_expired_ca_in_its_chain_keeps_no_revoked_client_in(run: Run) -> None:
+def test_an_expired_ca_in_its_chain_keeps_no_revoked_client_connected(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         member, root = cluster.members[0], cluster.client_ca
@@ -165,11 +165,11 @@ def test_an_expired_ca_in_its_chain_keeps_no_revoked_client_in(run: Run) -> None
             thief.sendall(STREAM)
             read_until(thief, b' 200 ')
             renew(member, 'tls-client-crl', root.revoke(middle.file))
-            thief.settimeout(10)  # Sooner than a bookmark comes.
+            thief.settimeout(10)  # The timeout is shorter than the interval of bookmarks.
             read_all(thief)
 
 
-def test_a_root_that_is_issued_anew_keeps_its_revocations(run: Run) -> None:
+def test_a_reissued_root_keeps_its_revocations(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         member, root = cluster.members[0], cluster.client_ca
@@ -199,7 +199,7 @@ def test_a_ca_file_alone_does_not_revoke_the_member(run: Run) -> None:
         await_that('it alarms', lambda: reload_failed(member, '--peer-cert: '))
 
 
-def test_the_list_of_a_namesake_does_not_cover_a_forged_one(run: Run) -> None:
+def test_the_list_of_a_ca_with_the_same_name_does_not_hide_a_forged_one(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         member, old = cluster.members[0], cluster.client_ca
@@ -212,7 +212,7 @@ def test_the_list_of_a_namesake_does_not_cover_a_forged_one(run: Run) -> None:
         assert not passes(cluster, stolen)
 
 
-def test_a_start_takes_the_list_of_a_ca_that_only_the_clients_still_have(run: Run) -> None:
+def test_a_start_accepts_the_list_of_a_ca_that_only_the_client_port_still_trusts(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         member, old = cluster.members[0], Authority(cluster.folder / 'old', 'member-ca')
@@ -222,7 +222,7 @@ def test_a_start_takes_the_list_of_a_ca_that_only_the_clients_still_have(run: Ru
         assert member.status()['active_alarms'] == []
 
 
-def test_a_certificate_for_clients_is_judged_by_every_list(run: Run) -> None:
+def test_the_certificate_of_the_client_port_is_checked_against_every_list(run: Run) -> None:
     with TlsCluster(run, 1, ['--peer-names=n1']) as cluster:
         cluster.secure()
         member = cluster.members[0]

@@ -1,4 +1,4 @@
-"""The Unix socket, for the member's own user."""
+"""The Unix socket serves the member's own user."""
 import json
 import os
 import socket
@@ -23,7 +23,7 @@ def dial(path: Path) -> socket.socket:
 
 
 @pytest.mark.smoke
-def test_the_own_user_needs_no_certificate(run: Run) -> None:
+def test_the_user_of_the_member_needs_no_certificate(run: Run) -> None:
     with TlsCluster(run) as cluster:
         cluster.secure()
         path = give_socket(cluster.members[0])
@@ -38,7 +38,7 @@ def test_the_own_user_needs_no_certificate(run: Run) -> None:
         assert stat.S_IMODE(path.stat().st_mode) == 0o666
 
 
-def test_the_doctor_says_whom_it_cannot_ask(run: Run) -> None:
+def test_the_doctor_lists_the_members_that_it_cannot_query(run: Run) -> None:
     with TlsCluster(run) as cluster:
         cluster.secure()
         path = give_socket(cluster.members[0])
@@ -55,7 +55,7 @@ def test_the_doctor_says_whom_it_cannot_ask(run: Run) -> None:
         assert 'member-unreachable' in at_home(cluster, 'doctor -o value').stdout
 
 
-def test_a_member_that_is_cut_off_does_not_speak_for_the_others(run: Run) -> None:
+def test_a_partitioned_member_draws_no_conclusions_about_the_others(run: Run) -> None:
     with TlsCluster(run) as cluster:
         cluster.secure()
         alone, *others = cluster.members
@@ -77,7 +77,7 @@ def test_a_member_that_is_cut_off_does_not_speak_for_the_others(run: Run) -> Non
         assert alone.metric('gavel_tls_handshakes_failed_total') == 0
 
 
-def test_a_member_tells_of_two_others_that_do_not_hear_each_other(run: Run) -> None:
+def test_a_member_reports_two_others_that_cannot_reach_each_other(run: Run) -> None:
     with TlsCluster(run) as cluster:
         cluster.secure()
         between, *others = cluster.members
@@ -98,7 +98,7 @@ def test_a_member_tells_of_two_others_that_do_not_hear_each_other(run: Run) -> N
         assert '0 of 3 voters can fail' in told.stdout, told
 
 
-def test_the_port_for_members_says_what_it_is_by_tls_too(run: Run) -> None:
+def test_the_peer_port_identifies_itself_over_tls_too(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         cluster.start()
@@ -108,7 +108,7 @@ def test_the_port_for_members_says_what_it_is_by_tls_too(run: Run) -> None:
         await_that('it logs the cause', lambda: 'HTTP client connecting to the peer port' in member.log())
 
 
-def test_streams_waits_and_large_values_pass(run: Run) -> None:
+def test_streams_waits_and_large_values_work_over_the_socket(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         member = cluster.members[0]
         path = give_socket(member)
@@ -127,7 +127,7 @@ def test_streams_waits_and_large_values_pass(run: Run) -> None:
             assert read_all(brief).endswith(value.read_bytes())
 
 
-def test_it_is_not_named_as_a_plain_client(run: Run) -> None:
+def test_a_socket_client_is_not_reported_as_a_plaintext_client(run: Run) -> None:
     with TlsCluster(run, 1, ['--tls=prefer']) as cluster:
         cluster.secure()
         give_socket(cluster.members[0])
@@ -137,7 +137,7 @@ def test_it_is_not_named_as_a_plain_client(run: Run) -> None:
         assert cluster.members[0].alarm('plaintext-allowed')
 
 
-def test_the_own_user_gets_in_when_all_connections_are_taken(run: Run) -> None:
+def test_the_user_of_the_member_connects_when_all_connections_are_taken(run: Run) -> None:
     with TlsCluster(run, 1, ['--max-connections=8']) as cluster, ExitStack() as held:
         member = cluster.members[0]
         give_socket(member)
@@ -171,7 +171,7 @@ def test_only_a_dead_socket_is_replaced(run: Run) -> None:
         assert member.stop() == 0 and not path.exists()
 
 
-def test_a_socket_that_nobody_asked_for_stops_no_member(run: Run) -> None:
+def test_an_unavailable_default_socket_stops_no_member(run: Run) -> None:
     with TlsCluster(run, 3) as cluster:
         (folder := cluster.folder / 'gavel').mkdir()
         for member in cluster.members:

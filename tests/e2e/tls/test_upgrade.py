@@ -1,4 +1,4 @@
-"""Members with TLS beside the released program, which speaks only plain."""
+"""Members with TLS work together with the released binary, which supports only plaintext."""
 from e2e.tls.helpers import plain_members
 from support.asking import await_that
 from support.levels import gaveld_of
@@ -6,7 +6,7 @@ from support.run import Run
 from support.tls import TlsCluster, set_option
 
 
-def test_prefer_works_beside_the_released_program(run: Run) -> None:
+def test_prefer_works_together_with_the_released_binary(run: Run) -> None:
     with TlsCluster(run) as cluster:
         *newer, older = cluster.members
         older.gaveld = gaveld_of(1)

@@ -1,4 +1,4 @@
-"""A scratch folder in which gavel and openssl run."""
+"""Provides a scratch folder in which gavel and openssl run."""
 import json
 import subprocess
 import tempfile

@@ -1,1 +1,1 @@
-"""Earlier releases and format levels together with this build."""
+"""These tests run earlier releases and format levels together with this build."""

@@ -1,11 +1,11 @@
-"""What a member tells of its state, and whether a later program tells the same."""
+"""Reads a member's state through the API, and checks that a later binary reports the same."""
 from typing import Any
 from urllib.parse import quote
 
 from e2e.upgrades.usage import call
 from support.member import Member
 
-# They follow the clock or the leader, and not what is stored.
+# These fields depend on the clock or the leader, not on the stored state.
 PASSING = {'expires_in', 'held_for', 'leader_start'}
 
 
@@ -33,7 +33,7 @@ def told_by(member: Member) -> dict[str, Any]:
 
 
 def expect_kept(before: Any, now: Any, place: str = '') -> None:
-    """Answers may gain fields."""
+    """Asserts that `now` has everything in `before`. Responses may gain fields."""
     if isinstance(before, dict):
         for field in before.keys() - PASSING:
             assert field in now, f'{place}.{field} is gone'

@@ -1,4 +1,4 @@
-"""Helpers that several upgrade tests share."""
+"""Several upgrade tests share these helpers."""
 from typing import Any
 
 from e2e.upgrades.answers import history_of, told_by
@@ -18,7 +18,7 @@ def refusal_by(level: int) -> str:
 
 
 def upgrade_programs(cluster: Cluster) -> None:
-    """The release founds the cluster, which stays at level 1."""
+    """Bootstraps with the first release and restarts with this build. The cluster stays at level 1."""
     start(cluster, *len(cluster.members) * [gaveld_of(1)])
     use_everything(cluster, cluster.members[0])
     for member in cluster.members:
@@ -36,7 +36,9 @@ def expect_refusal_of_the_release(member: Member, level: int = 1) -> None:
 
 
 def move_apart(cluster: Cluster) -> None:
-    """The second and the third member move at once, so each reaches only the first, which leads."""
+    """Moves the second and third members to new ports at once, so that each reaches only the first, which
+    leads.
+    """
     for member in cluster.members[1:]:
         member.stop()
         member.peer_port = cluster.make_member().peer_port

@@ -1,4 +1,4 @@
-"""A leader whose wall clock is wrong repeats no keyed write, forgets nothing and dates nothing."""
+"""A leader whose wall clock is wrong executes no retry twice, loses no history and records no wrong time."""
 import re
 import time
 from datetime import datetime
@@ -17,7 +17,7 @@ ERRORS = [DAY + 60, -DAY - 60, 3_650 * DAY, -3_650 * DAY]
 
 
 def set_clock(member: Member, ahead: int) -> None:
-    """From the member's next start on, and at once after that."""
+    """Shifts the member's clock. The first call applies at its next start, and later calls apply at once."""
     file = member.log_file.with_suffix('.clock')
     library = Path(member.seam.environment['LD_PRELOAD']).with_name('wall-clock.so')
     member.environment = {'GAVEL_CLOCK_FILE': str(file), 'LD_PRELOAD': str(library)}
@@ -32,7 +32,7 @@ def age_of(date: str) -> float:
 
 
 class Witness:
-    """A keyed write, the past of a key and a held lock, which no clock may touch."""
+    """Creates an idempotent write, a key's history and a held lock, which a wrong clock must not affect."""
 
     def __init__(self, member: Member) -> None:
         self.first = self.write(member)
@@ -81,14 +81,14 @@ def try_every_error(cluster: Cluster, level: int, from_the_start: bool) -> None:
     expect_one_state(cluster)
 
 
-def test_at_the_newest_level_from_its_start_or_later(run: Run) -> None:
+def test_a_wrong_clock_does_no_harm_at_the_newest_level(run: Run) -> None:
     with Cluster(run) as cluster:
         set_clock(cluster.members[0], ERRORS[2])
         cluster.start()
         try_every_error(cluster, NEWEST, from_the_start=True)
 
 
-def test_at_level_1_among_new_programs_from_its_start_or_later(run: Run) -> None:
+def test_a_wrong_clock_does_no_harm_at_level_1_among_new_binaries(run: Run) -> None:
     with Cluster(run) as cluster:
         set_clock(cluster.members[0], 0)
         start(cluster, *3 * [gaveld_of(1)])
@@ -97,14 +97,14 @@ def test_at_level_1_among_new_programs_from_its_start_or_later(run: Run) -> None
         try_every_error(cluster, 1, from_the_start=True)
 
 
-def test_at_level_1_beside_the_release_when_the_clock_jumps(run: Run) -> None:
+def test_a_clock_jump_does_no_harm_at_level_1_among_released_binaries(run: Run) -> None:
     with Cluster(run) as cluster:
         set_clock(cluster.members[0], 0)
         start(cluster, run.programs / 'gaveld', gaveld_of(1), gaveld_of(1))
         try_every_error(cluster, 1, from_the_start=False)
 
 
-def test_a_member_whose_clock_stood_still_while_it_was_away_dates_nothing(run: Run) -> None:
+def test_a_member_whose_clock_stood_still_while_it_was_offline_records_no_wrong_time(run: Run) -> None:
     with Cluster(run) as cluster:
         away, right, silent = cluster.members
         for member in cluster.members:
@@ -124,7 +124,7 @@ def test_a_member_whose_clock_stood_still_while_it_was_away_dates_nothing(run: R
         witness.expect_right_dates(away)
 
 
-def test_a_member_alone_keeps_all_and_dates_right_again_with_its_clock(run: Run) -> None:
+def test_a_single_member_loses_nothing_and_records_correct_times_once_its_clock_is_fixed(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         member = cluster.members[0]
         set_clock(member, 0)

@@ -1,4 +1,4 @@
-"""Directories that the release left, in whatever way it ended, open whole."""
+"""This build opens the directories of the first release without loss, however that release exited."""
 import itertools
 import signal
 from collections.abc import Callable, Sequence
@@ -37,7 +37,7 @@ def expect_to_open_whole(cluster: Cluster, end: Callable[[Cluster], None]) -> No
     expect_one_state(cluster)
 
 
-def test_those_of_a_cluster_that_was_used(run: Run) -> None:
+def test_the_directories_of_a_used_cluster_open_intact(run: Run) -> None:
     for size, end in itertools.product((1, 3), ENDS):
         with old_cluster(run, size) as cluster:
             cluster.start()
@@ -45,25 +45,25 @@ def test_those_of_a_cluster_that_was_used(run: Run) -> None:
             expect_to_open_whole(cluster, end)
 
 
-def test_those_of_a_cluster_that_no_client_has_written_to(run: Run) -> None:
+def test_the_directories_of_an_unused_cluster_open_intact(run: Run) -> None:
     for size, end in itertools.product((1, 3), ENDS):
         with old_cluster(run, size) as cluster:
             cluster.start()
             expect_to_open_whole(cluster, end)
 
 
-def test_those_whose_log_was_cut(run: Run) -> None:
+def test_directories_with_a_truncated_log_open_intact(run: Run) -> None:
     for end in ENDS:
         with old_cluster(run, 1, ['--log-map-size=16MiB']) as cluster:
             cluster.start()
             use_everything(cluster, cluster.members[0])
-            for _ in range(40):  # More than the log can hold.
+            for _ in range(40):  # These values are more than the log can hold.
                 cluster.write('filler', 500_000)
             expect_to_open_whole(cluster, end)
 
 
 @pytest.mark.campaign
-def test_one_whose_first_start_was_cut_short(run: Run) -> None:
+def test_a_directory_whose_first_start_was_interrupted_opens_intact(run: Run) -> None:
     stride = 1 if run.long else 3
     for call in itertools.count(run.chance.randint(1, stride), stride):
         with old_cluster(run, 1) as cluster:

@@ -1,4 +1,4 @@
-"""The rise to the newest level as an operator makes it, and what the release does before and after."""
+"""An operator finalises an upgrade to the newest level. These tests also run the release before and after."""
 import json
 import signal
 import subprocess
@@ -13,7 +13,7 @@ from support.levels import NEWEST, RELEASES, gaveld_of
 from support.run import Run
 
 
-def test_an_operator_is_told_each_step_and_all_data_stays(run: Run) -> None:
+def test_an_operator_is_guided_through_each_step_and_all_data_is_kept(run: Run) -> None:
     with Cluster(run) as cluster:
         start(cluster, *3 * [gaveld_of(1)])
         first, *others = cluster.members
@@ -85,7 +85,7 @@ def test_the_latest_release_blocks_the_upgrade_and_is_refused_after_it(run: Run)
         assert joining.wait() == 1 and "does not support the cluster's format level" in joining.log()
 
 
-def test_no_rise_begins_beside_a_member_that_has_just_gone_back(run: Run) -> None:
+def test_no_upgrade_begins_while_a_member_has_just_been_rolled_back(run: Run) -> None:
     with Cluster(run) as cluster:
         upgrade_programs(cluster)
         first, _, last = cluster.members
@@ -97,7 +97,7 @@ def test_no_rise_begins_beside_a_member_that_has_just_gone_back(run: Run) -> Non
         assert answer.status == 409 and json.loads(answer.body)['has_begun'] is False, answer
 
 
-def test_a_new_cluster_rises_by_itself_unless_the_release_is_among_its_founders(run: Run) -> None:
+def test_a_new_cluster_reaches_the_newest_level_unless_an_initial_member_runs_the_release(run: Run) -> None:
     for size in 1, 3:
         with Cluster(run, size) as cluster:
             cluster.start()
@@ -110,7 +110,7 @@ def test_a_new_cluster_rises_by_itself_unless_the_release_is_among_its_founders(
         expect_one_state(cluster)
 
 
-def test_only_a_newcomer_that_knows_the_level_joins_by_log_or_by_snapshot(run: Run) -> None:
+def test_only_a_member_that_supports_the_level_joins_by_log_or_by_snapshot(run: Run) -> None:
     with Cluster(run, options=['--log-map-size=16MiB']) as cluster:
         upgrade_programs(cluster)
         gavel(cluster, 'upgrade')
@@ -131,7 +131,7 @@ def test_only_a_newcomer_that_knows_the_level_joins_by_log_or_by_snapshot(run: R
             expect_one_state(cluster)
 
 
-def test_the_release_is_told_that_it_was_removed_while_the_level_rose(run: Run) -> None:
+def test_the_release_learns_that_it_was_removed_during_the_upgrade(run: Run) -> None:
     with Cluster(run) as cluster:
         start(cluster, *3 * [gaveld_of(1)])
         away = cluster.members.pop()
@@ -223,7 +223,7 @@ def test_a_member_is_found_and_claimed_at_the_address_that_an_operator_records(r
         expect_one_state(cluster)
 
 
-def test_two_that_moved_at_once_find_each_other_by_a_recorded_address(run: Run) -> None:
+def test_two_members_that_moved_at_once_find_each_other_by_a_recorded_address(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         first, second, third = cluster.members
@@ -236,7 +236,7 @@ def test_two_that_moved_at_once_find_each_other_by_a_recorded_address(run: Run) 
         cluster.write('k', through=third)
 
 
-def test_a_removed_member_is_told_at_its_recorded_address_though_its_old_one_is_taken(run: Run) -> None:
+def test_a_removed_member_is_notified_at_its_recorded_address_although_its_old_one_is_taken(run: Run) -> None:
     with Cluster(run) as cluster, Cluster(run, 1) as strangers:
         cluster.start()
         use_everything(cluster, cluster.members[0])

@@ -1,4 +1,4 @@
-"""A rise that meets crashes, full disks, a broken link or a lost majority."""
+"""An upgrade is finalised despite crashes, full disks, a broken link or a lost quorum."""
 import itertools
 import signal
 
@@ -10,7 +10,7 @@ from support.levels import NEWEST, gaveld_of
 from support.run import Run
 
 
-def test_a_rise_that_all_members_die_in_goes_on_by_itself(run: Run) -> None:
+def test_an_upgrade_resumes_after_all_members_die_during_it(run: Run) -> None:
     with Cluster(run) as cluster:
         upgrade_programs(cluster)
         first = cluster.members[0]
@@ -26,7 +26,7 @@ def test_a_rise_that_all_members_die_in_goes_on_by_itself(run: Run) -> None:
         expect_one_state(cluster)
 
 
-def test_a_member_that_dies_while_it_marks_serves_with_the_release_or_is_told_the_level(run: Run) -> None:
+def test_after_a_crash_during_the_marking_the_release_serves_or_reports_the_level(run: Run) -> None:
     for calls in itertools.count(1):
         with Cluster(run, seam=True) as cluster:
             start(cluster, run.programs / 'gaveld', run.programs / 'gaveld', gaveld_of(1))
@@ -58,7 +58,7 @@ def test_a_member_that_dies_while_it_marks_serves_with_the_release_or_is_told_th
             return
 
 
-def test_a_rise_waits_for_room_and_the_cluster_serves_meanwhile(run: Run) -> None:
+def test_an_upgrade_waits_for_disk_space_and_the_cluster_serves_meanwhile(run: Run) -> None:
     with Cluster(run, seam=True) as cluster:
         upgrade_programs(cluster)
         first, _, last = cluster.members
@@ -73,7 +73,7 @@ def test_a_rise_waits_for_room_and_the_cluster_serves_meanwhile(run: Run) -> Non
         expect_one_state(cluster)
 
 
-def test_a_rise_is_done_though_the_leader_does_not_hear_one_member(run: Run) -> None:
+def test_an_upgrade_completes_although_the_leader_cannot_reach_one_member(run: Run) -> None:
     with Cluster(run) as cluster:
         upgrade_programs(cluster)
         first, second, _ = cluster.members
@@ -83,7 +83,7 @@ def test_a_rise_is_done_though_the_leader_does_not_hear_one_member(run: Run) -> 
         assert second.status()['role'] == 'leader'
 
 
-def test_the_members_that_are_away_are_named_without_a_leader(run: Run) -> None:
+def test_unreachable_members_are_named_even_without_a_leader(run: Run) -> None:
     with Cluster(run, options=['--request-timeout=3s']) as cluster:
         upgrade_programs(cluster)
         for member in cluster.members[1:]:

@@ -1,4 +1,4 @@
-"""What a command does, what members send each other and what directories hold are as each release knows."""
+"""Commands, peer messages and data directories are compatible with each release."""
 import json
 import signal
 from collections.abc import Iterator
@@ -16,7 +16,7 @@ from support.run import Run
 
 
 def both_ways(run: Run) -> Iterator[tuple[int, Path, Path]]:
-    """The level of each release, with its program and this build's in both orders."""
+    """Yields the level of each release, with its binary and this build's in both orders."""
     for level in RELEASES:
         for one, other in permutations([gaveld_of(level), run.programs / 'gaveld']):
             yield level, one, other
@@ -36,7 +36,7 @@ def test_members_go_from_a_release_to_this_build_and_back(run: Run) -> None:
                     expect_one_state(cluster)
 
 
-def test_either_program_leads_and_takes_every_kind_of_command(run: Run) -> None:
+def test_either_binary_can_lead_and_execute_every_kind_of_command(run: Run) -> None:
     for level, leading, following in both_ways(run):
         with Cluster(run) as cluster:
             start(cluster, leading, leading, following)
@@ -48,10 +48,10 @@ def test_either_program_leads_and_takes_every_kind_of_command(run: Run) -> None:
             expect_one_state(cluster)
 
 
-def test_a_member_joins_and_leaves_a_cluster_of_the_other_program(run: Run) -> None:
+def test_a_member_joins_and_leaves_a_cluster_of_the_other_binary(run: Run) -> None:
     for level, founding, joining in both_ways(run):
         with Cluster(run) as cluster:
-            start_at_level(cluster, level)  # Else the cluster would rise.
+            start_at_level(cluster, level)  # Otherwise the cluster would start at the newest level.
             cluster.stop()
             start(cluster, *3 * [founding])
             first, _, leaving = cluster.members
@@ -69,7 +69,7 @@ def test_a_member_joins_and_leaves_a_cluster_of_the_other_program(run: Run) -> N
             expect_one_state(cluster)
 
 
-def test_a_member_takes_a_snapshot_from_the_other_program_and_then_changes_its_own(run: Run) -> None:
+def test_a_member_installs_a_snapshot_from_the_other_binary_and_then_switches_to_it(run: Run) -> None:
     for level, giver, taker in both_ways(run):
         with Cluster(run, options=['--log-map-size=16MiB']) as cluster:
             start(cluster, giver, giver, taker)
@@ -96,7 +96,7 @@ def alarm_findings(report: Any) -> list[tuple[str, str | None, str]]:
             for each in report['findings'] if each['code'] == 'alarm']
 
 
-def test_each_program_reports_the_alarms_of_the_other_in_its_own_form(run: Run) -> None:
+def test_each_binary_reports_the_alarms_of_the_other_in_its_own_form(run: Run) -> None:
     """Every member raises the alarm of a quota, so each finding must name all three."""
     level = RELEASES[-1]
     with Cluster(run) as cluster:

@@ -1,4 +1,4 @@
-"""A write with an idempotency key is executed once, whichever program and format level its retry meets."""
+"""A write with an idempotency key is executed once, whichever binary and format level its retry meets."""
 import json
 import signal
 from collections.abc import Callable
@@ -28,7 +28,7 @@ KEY_KINDS: list[Callable[[str], str]] = [plain_key, sequenced_key]
 
 @dataclass
 class Write:
-    """A request that has been executed, and its response."""
+    """Records a request that has been executed, and its response."""
     request: tuple[str, str, bytes, dict[str, str]]
     response: Answer
 
@@ -75,7 +75,7 @@ def upgrade(cluster: Cluster, level: int) -> None:
     finalise_upgrade(cluster, level)
 
 
-def test_a_retry_is_not_executed_by_the_other_program_or_after_the_upgrade(run: Run) -> None:
+def test_a_retry_is_not_executed_by_the_other_binary_or_after_the_upgrade(run: Run) -> None:
     for level in RELEASES:
         with Cluster(run) as cluster:
             start(cluster, gaveld_of(level), run.programs / 'gaveld', gaveld_of(level))

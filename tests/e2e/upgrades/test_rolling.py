@@ -1,5 +1,4 @@
-"""Three members under load are upgraded one after the other, taken back, and upgraded again. Then the
-level rises."""
+"""Three members under load get a rolling upgrade, a rollback and another upgrade, which is then finalised."""
 import itertools
 import random
 import threading
@@ -24,7 +23,7 @@ LONGEST_PAUSE_S = 0.5
 
 
 class Load:
-    """Clients that know all members, and repeat a write under its idempotency key."""
+    """Runs clients that know all members, and that retry a write under its idempotency key."""
 
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
@@ -55,7 +54,7 @@ class Load:
             name, key = f'{client}.{number}', chance.randrange(KEYS)
             # Every other write has a sequenced key, which is a plain key below level 8.
             once = f'gavel-seq.{client:016}.{number}.0' if number % 2 else f'made-{name}'
-            # A write that was done twice would find its own key.
+            # A write that was executed twice would find its own key.
             insist('PUT', f'made/{name}', b'v', {'If-None-Match': '*', 'Idempotency-Key': once})
             self.made.append(f'made/{name}')
             value, asked = name.encode() if chance.random() < 0.5 else b'', time.monotonic()
@@ -63,12 +62,12 @@ class Load:
                             {'Idempotency-Key': name} if value else {})
             self.histories[key] += operations_of(value, answer, asked)
             self.served[client] += 1
-            if number % 20 == 19:  # Else no client would return to a member that had stopped.
+            if number % 20 == 19:  # Otherwise no client would return to a member that had stopped.
                 connections.append(connections.pop(0))
 
 
 def upgrade(run: Run, order: tuple[int, ...], level: int) -> list[float]:
-    """Place 0 is the member that leads at first. Gives the longest wait of each round."""
+    """Returns the longest wait of each round. In `order`, 0 is the member that leads at first."""
     with Cluster(run) as cluster, ThreadPoolExecutor(CLIENTS) as pool:
         start_at_level(cluster, level)
         leader = cluster.leader()
@@ -113,7 +112,7 @@ def upgrade(run: Run, order: tuple[int, ...], level: int) -> list[float]:
 
 
 @pytest.mark.timed_campaign
-def test_no_write_is_lost_or_done_twice_in_any_order(run: Run) -> None:
+def test_no_write_is_lost_or_executed_twice_in_any_order(run: Run) -> None:
     orders = list(itertools.permutations(range(3)))
     waits = [each for level in (RELEASES if run.long else RELEASES[:1])
              for order in orders for each in upgrade(run, order, level)]
@@ -124,6 +123,6 @@ def test_no_write_is_lost_or_done_twice_in_any_order(run: Run) -> None:
 @pytest.mark.campaign
 @pytest.mark.parametrize('level', [
     pytest.param(level, marks=[] if level in USUALLY_BUILT else pytest.mark.long) for level in LEVELS[1:-1]])
-def test_no_write_is_lost_or_done_twice_from_a_level_between(run: Run, level: int) -> None:
+def test_no_write_is_lost_or_executed_twice_from_an_intermediate_level(run: Run, level: int) -> None:
     for order in (0, 1, 2), (2, 1, 0):
         upgrade(run, order, level)

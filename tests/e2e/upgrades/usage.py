@@ -1,4 +1,4 @@
-"""Requests that lead to every kind of command, and whether members of two programs came to one state."""
+"""Sends requests that cause every kind of command, and checks that members of two binaries have one state."""
 import json
 import subprocess
 from pathlib import Path
@@ -52,7 +52,7 @@ def await_level(cluster: Cluster, level: int) -> None:
 
 
 def start_at_level(cluster: Cluster, level: int) -> None:
-    """Bootstraps the cluster with the program of that level."""
+    """Bootstraps the cluster with the binary of that level."""
     start(cluster, *len(cluster.members) * [gaveld_of(level)])
     await_level(cluster, level)
 
@@ -89,7 +89,7 @@ def use_locks(member: Member, name: str) -> None:
 
 
 def use_everything(cluster: Cluster, member: Member) -> None:
-    """Leaves keys with a past, a schema, a quota, sessions and held locks."""
+    """Creates keys with a history, a schema, a quota, sessions and held locks."""
     name = f'{cluster.run.chance.getrandbits(32):x}'
     use_keys(member, name)
     use_locks(member, name)
@@ -97,7 +97,7 @@ def use_everything(cluster: Cluster, member: Member) -> None:
 
 
 def let_sessions_lapse(member: Member) -> None:
-    """The leader proposes their ends, and the end of the lock-delay."""
+    """Makes the leader propose the expiry of sessions, and the end of a lock-delay."""
     lapsing = [call(member, 'POST', 'sessions', {'ttl': '2s', 'lock_delay': '100ms'})['id'] for _ in range(3)]
     call(member, 'PUT', 'locks/lapsing', {'session': lapsing[-1]})
     token = call(member, 'PUT', 'locks/lapsing?ttl=1h&wait=20s')['token']

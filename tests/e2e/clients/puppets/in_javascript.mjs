@@ -1,4 +1,4 @@
-// The puppet of the JavaScript client: see ../puppet.py.
+// This is the driver of the JavaScript client. ../driver.py describes the protocol.
 
 import {writeSync} from 'node:fs';
 import {createInterface} from 'node:readline';

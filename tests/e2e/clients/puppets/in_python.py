@@ -1,4 +1,4 @@
-"""The puppet of the Python client: see ../puppet.py."""
+"""This is the driver of the Python client. ../driver.py describes the protocol."""
 import asyncio
 import base64
 import contextlib
@@ -47,7 +47,7 @@ async def within_block(order: Order, lock: AsyncLock) -> None:
         if do == 'fail':
             raise ZeroDivisionError
         try:
-            # In place, so that the cancellation finds the loop above.
+            # These calls block, so that a cancellation arrives in the wait above.
             if do == 'guarded':
                 client.blocking.put('guarded', b'', guard=lock.held)
             else:

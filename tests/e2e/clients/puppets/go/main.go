@@ -1,4 +1,4 @@
-// The puppet of the Go client: see ../../puppet.py.
+// This is the driver of the Go client. ../../driver.py describes the protocol.
 package main
 
 import (
