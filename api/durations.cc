@@ -3,7 +3,7 @@
 #include <array>
 
 #include "base/duration.h"
-#include "base/joined.h"
+#include "base/str_append.h"
 
 namespace gavel::api {
 namespace {
@@ -67,7 +67,7 @@ std::string format_time(std::int64_t ms) {
     std::string text;
     text.reserve(24);
     append_padded(text, at.year, 4);
-    append_joined(text, "-", two_digits(at.month), "-", two_digits(at.day), "T",
+    str_append(text, "-", two_digits(at.month), "-", two_digits(at.day), "T",
                   two_digits(at.hour), ":", two_digits(at.minute), ":", two_digits(at.second), ".");
     append_padded(text, at.ms, 3);
     text += 'Z';
@@ -86,10 +86,10 @@ void append_http_date(std::string& onto, std::int64_t ms) {
     constexpr std::array<std::string_view, 12> months{"Jan", "Feb", "Mar", "Apr", "May", "Jun",
                                                       "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
     const auto at = calendar(ms);
-    append_joined(onto, weekdays[at.weekday], ", ", two_digits(at.day), " ", months[at.month - 1],
+    str_append(onto, weekdays[at.weekday], ", ", two_digits(at.day), " ", months[at.month - 1],
                   " ");
     append_padded(onto, at.year, 4);
-    append_joined(onto, " ", two_digits(at.hour), ":", two_digits(at.minute), ":",
+    str_append(onto, " ", two_digits(at.hour), ":", two_digits(at.minute), ":",
                   two_digits(at.second), " GMT");
 }
 

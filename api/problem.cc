@@ -5,10 +5,10 @@
 #include "api/access/permission_names.h"
 #include "api/json/json.h"
 #include "api/numbers.h"
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "base/invariant.h"
 #include "core/membership/refusals.h"
-#include "statemachine/access/book.h"
+#include "statemachine/access/access_state.h"
 #include "statemachine/limits.h"
 #include "tls/token.h"
 

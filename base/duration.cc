@@ -8,7 +8,7 @@ namespace gavel {
 
 namespace {
 
-// 0: there is no such unit.
+// Returns 0 for an unknown unit.
 std::int64_t milliseconds_in(std::string_view unit) {
     if (unit == "ms") return 1;
     if (unit == "s") return 1'000;
@@ -16,7 +16,7 @@ std::int64_t milliseconds_in(std::string_view unit) {
     return unit == "h" ? 3'600'000 : 0;
 }
 
-// Takes the leading run of these characters off the text.
+// Removes the leading run of these characters from the text, and returns it.
 std::string_view take_run(std::string_view& text, std::string_view characters) {
     const auto run = text.substr(0, text.find_first_not_of(characters));
     text.remove_prefix(run.size());
@@ -32,8 +32,8 @@ bool has_plain_decimals(std::string_view number) {
 
 }  // namespace
 
-std::optional<WrittenDuration> read_duration(std::string_view text,
-                                             std::chrono::milliseconds longest) {
+std::optional<ParsedDuration> read_duration(std::string_view text,
+                                            std::chrono::milliseconds longest) {
     double total_ms = 0;
     bool is_exact = true;
     do {
@@ -49,7 +49,20 @@ std::optional<WrittenDuration> read_duration(std::string_view text,
         const bool is_whole = unit_ms > 1 || amount == std::floor(amount);
         is_exact = is_exact && is_whole && has_plain_decimals(number);
     } while (!text.empty());
-    return WrittenDuration{std::chrono::milliseconds(std::llround(total_ms)), is_exact};
+    return ParsedDuration{std::chrono::milliseconds(std::llround(total_ms)), is_exact};
+}
+
+std::string format_duration(std::chrono::milliseconds duration) {
+    const auto ms = duration.count();
+    if (ms == 0) return "0s";
+    if (ms > -1'000 && ms < 1'000) return std::to_string(ms) + "ms";
+    std::string text = std::to_string(ms / 1'000);
+    if (const auto rest = (ms < 0 ? -ms : ms) % 1'000; rest != 0) {
+        text += '.';
+        text += std::to_string(1'000 + rest).substr(1);  // This keeps the leading zeros.
+        text.erase(text.find_last_not_of('0') + 1);
+    }
+    return text + 's';
 }
 
 }  // namespace gavel

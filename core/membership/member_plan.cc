@@ -3,11 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/durations.h"
-#include "api/problem.h"
 #include "base/address.h"
+#include "base/duration.h"
 #include "base/invariant.h"
-
+#include "core/membership/refusals.h"
 #include "statemachine/members.h"
 
 namespace gavel::core {
@@ -388,12 +387,13 @@ MemberPlan plan_members(const Status& status, const MemberWish& wish,
     plan.from_slot = newest.first_slot;
     plan.members = planned(status, present);
     plan.after = plan.before;
-    PlanReason reason{Level::impossible, "epoch-mismatch", to_problem(plan.expected).detail};
     if (const auto* refused = std::get_if<statemachine::MembersRefused>(&plan.expected)) {
-        reason.code = slug(refused->reason);
-        reason.member = refused->member;
+        plan.reasons.push_back(
+            {Level::impossible, reason_code(refused->reason), explain(*refused), refused->member});
+    } else {
+        plan.reasons.push_back({Level::impossible, "epoch-mismatch",
+                                explain(std::get<statemachine::EpochMismatch>(plan.expected))});
     }
-    plan.reasons.push_back(std::move(reason));
     return plan;
 }
 

@@ -2,8 +2,6 @@
 
 #include <gmock/gmock.h>
 
-#include "tests/unit/api/fake_gateway.h"
-
 namespace gavel::core {
 namespace {
 
@@ -32,8 +30,10 @@ Status cluster(const std::vector<std::string>& members) {
     statemachine::Epoch epoch{.number = 3, .first_slot = 500, .members = {}};
     for (const auto& text : members) {
         const auto id = static_cast<MemberNumber>(epoch.members.size() + 1);
-        const auto member =
-            api::testing::a_member(id, text[0] == 'v' ? Role::voter : Role::learner);
+        const Member member{.id = id,
+                            .name = "n" + std::to_string(id),
+                            .peer_address = "127.0.0.1:" + std::to_string(7499 + id),
+                            .role = text[0] == 'v' ? Role::voter : Role::learner};
         const char state = text.size() > 1 ? text[1] : ' ';
         MemberView view{.member = member};
         if (state != '?') {

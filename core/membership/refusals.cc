@@ -1,0 +1,69 @@
+#include "core/membership/refusals.h"
+
+namespace gavel::core {
+
+std::string explain(const statemachine::MembersRefused& outcome) {
+    using Reason = statemachine::MembersRefused::Reason;
+    const std::string member = "member " + std::to_string(outcome.member);
+    switch (outcome.reason) {
+        case Reason::no_such_member:
+            return "there is no " + member;
+        case Reason::name_taken:
+            return member + " already has this name";
+        case Reason::address_taken:
+            return member + " already has this peer address";
+        case Reason::registered_otherwise:
+            return "this data directory is registered as " + member +
+                   " with a different name or peer address; start it with the registered values, "
+                   "or remove " +
+                   member + " and use an empty data directory";
+        case Reason::no_voter_left:
+            return "the cluster would have no voters";
+        case Reason::too_many_voters:
+            return "the cluster would exceed the maximum number of voters";
+        case Reason::too_many_members:
+            return "the cluster would exceed the maximum number of members";
+        case Reason::too_many_pending:
+            return "too many membership changes are pending; wait until they take effect";
+        case Reason::old_program:
+            return "the joining member does not support the cluster's format level; join with a "
+                   "newer version of gaveld";
+        case Reason::ids_used_up:
+            break;
+    }
+    return "all member IDs have been used";
+}
+
+std::string explain(const statemachine::EpochMismatch& outcome) {
+    return "the membership changed concurrently; the latest epoch is " +
+           std::to_string(outcome.present);
+}
+
+std::string_view reason_code(statemachine::MembersRefused::Reason reason) {
+    using Reason = statemachine::MembersRefused::Reason;
+    switch (reason) {
+        case Reason::no_such_member:
+            return "no-such-member";
+        case Reason::name_taken:
+            return "name-taken";
+        case Reason::address_taken:
+            return "address-taken";
+        case Reason::registered_otherwise:
+            return "registered-otherwise";
+        case Reason::no_voter_left:
+            return "no-voter-left";
+        case Reason::too_many_voters:
+            return "too-many-voters";
+        case Reason::too_many_members:
+            return "too-many-members";
+        case Reason::too_many_pending:
+            return "too-many-pending";
+        case Reason::old_program:
+            return "old-program";
+        case Reason::ids_used_up:
+            break;
+    }
+    return "ids-used-up";
+}
+
+}  // namespace gavel::core
