@@ -9,7 +9,7 @@
 #include <variant>
 #include <vector>
 
-#include "core/gateway.h"
+#include "core/status.h"
 #include "statemachine/commands.h"
 #include "statemachine/limits.h"
 #include "statemachine/outcomes.h"

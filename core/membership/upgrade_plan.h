@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/gateway.h"
+#include "core/status.h"
 
 namespace gavel::core {
 
@@ -20,6 +20,6 @@ struct Obstacle {
 
 // Pure. A member counts only if it reported `within` that time: it may have gone back to its old
 // program since an earlier report, or be on its way there.
-std::vector<Obstacle> obstacles_to_rise(const Status& status, std::chrono::milliseconds within);
+std::vector<Obstacle> obstacles_to_upgrade(const Status& status, std::chrono::milliseconds within);
 
 }  // namespace gavel::core
