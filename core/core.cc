@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <type_traits>
 
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "base/invariant.h"
 #include "core/membership/roster.h"
 

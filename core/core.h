@@ -118,7 +118,7 @@ struct Turn {
 
 // Rows changed since the last hand-over and the globals they belong to: one commit of the state.
 struct StateBatch {
-    RowPile rows{};  // Each key once; not sorted.
+    RowBlocks rows{};  // Each key once; not sorted.
     statemachine::Globals globals{};
     std::uint64_t bytes{};  // Of pages that it writes anew, about.
     bool is_whole{};        // It has all rows, changed or not.
@@ -147,11 +147,11 @@ public:
         std::uint64_t replayed = 10'000;
         std::uint64_t successor_lag = caught_up_lag_max;  // Slots; further behind, only force.
         LeaseBook::Pace pace{};  // At each tick: what is due for many at once is spread out.
-        Sluice::Limits sluice{};
-        LockLine::Limits lock_line{};
+        AdmissionQueue::Limits sluice{};
+        LockAdmissionQueue::Limits lock_line{};
         // Of what one turn executes (core/requests/cost.h), while no more than so much is left
         // for the next.
-        std::uint64_t turn_weight = 1 << 20;
+        std::uint64_t turn_cost = 1 << 20;
         std::size_t unexecuted = 1'024;
         std::size_t unexecuted_bytes = 16 << 20;
         // Beside older programs, a member sees to it after so long that states are compared.
@@ -516,7 +516,7 @@ private:
     paxos::Tick now_;
     const paxos::Tick started_at_;
     statemachine::TimeMs wall_;
-    ClockBook clocks_;
+    ClusterClock clocks_;
     Rise rise_;
     Turn turn_;
     std::set<paxos::Slot> undecodable_{};  // Nothing is executed from the first of them on.
@@ -532,8 +532,8 @@ private:
     bool is_executing_ = false;
 
     // Own clients.
-    Sluice sluice_{config_.limits.sluice};
-    LockLine lock_line_{config_.limits.lock_line};
+    AdmissionQueue sluice_{config_.limits.sluice};
+    LockAdmissionQueue lock_line_{config_.limits.lock_line};
     std::uint64_t last_number_ = 0;
     std::map<std::uint64_t, Pending> pending_;
     std::map<statemachine::Revision, Waits> waits_;  // By place.
@@ -568,7 +568,7 @@ private:
     std::optional<statemachine::RequestId> leader_start_;  // Proposed at this ballot.
     bool leader_started_ = false;  // ... and executed, no other one behind it.
     bool starts_anew_ = false;     // Its start is to be proposed once more.
-    Absences absences_{};
+    AbandonedWaits absences_{};
     LeaseBook leases_;
     // Of the sessions that the command in hand lets lapse: once it is executed they may be gone.
     std::map<statemachine::SessionId, statemachine::DurationMs> lock_delays_;

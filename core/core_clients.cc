@@ -41,14 +41,14 @@ void Core::submit(std::uint64_t ticket, Submission&& submission) {
     if (acquire && acquire->wait > 0) absences_.on_arrived(ticket, now_);
     auto lines = lock_line_.lines_for(submission.command, machine_);
     const bool lines_up = !lines.empty();
-    std::uint64_t weight = weight_of(submission.command, machine_, submission.caller);
+    std::uint64_t weight = cost_of(submission.command, machine_, submission.caller);
     if (!lines_up) {
         lock_line_.pass_by(ticket, submission.command);
         if (!sluice_.is_heavy(weight)) return send_off(ticket, std::move(submission));
     } else if (weight == 0 || is_bulky_acquire(submission.command)) {
-        weight = weight_in_a_crowd(submission.command, machine_);
+        weight = contended_cost_of(submission.command, machine_);
     }
-    Sluice::Held held{ticket, std::move(submission), now_};
+    AdmissionQueue::Held held{ticket, std::move(submission), now_};
     const auto refused = lines_up ? lock_line_.hold(std::move(lines), weight, std::move(held))
                                   : sluice_.hold(weight, std::move(held));
     for (const auto one : refused) answer(one, Failure{Failure::Kind::overloaded});

@@ -8,7 +8,7 @@
 #include "core/membership/roster.h"
 #include "core/requests/cost.h"
 #include "proto/codec.h"
-#include "statemachine/deduplication/repeats.h"
+#include "statemachine/client_response.h"
 #include "statemachine/rows/rows.h"
 
 namespace gavel::core {
@@ -31,7 +31,7 @@ void Core::execute_some() {
     if (std::exchange(is_executing_, true)) return;
     while (!chosen_.empty()) {
         const bool may_wait = !is_far_behind() && undecodable_.empty();
-        if (may_wait && turn_weight_ >= config_.limits.turn_weight) break;
+        if (may_wait && turn_weight_ >= config_.limits.turn_cost) break;
         // It was weighed in this turn already, which may take long.
         if (may_wait && turn_.long_command_follows && chosen_.front().slot > announced_) break;
         if (chosen_.size() > 1 && chosen_.front().slot > expected_) look_ahead();
@@ -65,10 +65,10 @@ bool Core::execute(const paxos::Chosen& chosen, bool may_wait) {
     if (!entry) {
         machine_.apply_noop(slot);
     } else {
-        const std::uint64_t weight = weight_of(entry->command, machine_, entry->caller);
+        const std::uint64_t weight = cost_of(entry->command, machine_, entry->caller);
         // The others first hear that a long command is chosen. So all execute it at the same time,
         // and not one after the other.
-        const bool is_long = weight >= config_.limits.turn_weight && sluice_.is_heavy(weight) &&
+        const bool is_long = weight >= config_.limits.turn_cost && sluice_.is_heavy(weight) &&
                              chosen.value.command.size() < weight / 2;
         if (is_long && may_wait && chosen.slot > announced_) {
             turn_.long_command_follows = true;
@@ -79,7 +79,7 @@ bool Core::execute(const paxos::Chosen& chosen, bool may_wait) {
         if (entry->request.member != 0 && !sluice_.is_heavy(weight)) sluice_.on_light(now_);
         taken_.erase(entry->request);
         auto applied = machine_.apply(slot, *entry);
-        const std::uint64_t with_rows = weight + changed_row_weight * applied.changed.size();
+        const std::uint64_t with_rows = weight + changed_row_cost * applied.changed.size();
         turn_weight_ += with_rows;
         dirty_weight_ += with_rows;
         settle(*entry, applied);  // First: the rows move on below.
@@ -239,9 +239,9 @@ void Core::answer_own(const statemachine::Entry& entry, const statemachine::Appl
     const auto acquire = acquire_of(entry.command);
     const auto* queued = std::get_if<statemachine::LockQueued>(&applied.outcome);
     if (!acquire || queued == nullptr) {
-        const auto told = statemachine::told(machine_, entry.command, applied);
+        const auto told = statemachine::client_response(machine_, entry.command, applied);
         answer(pending.ticket, Executed{applied.revision, applied.repeated, told.outcome,
-                                        told.as_of, applied.got, told.over, applied.certified});
+                                        told.as_of, applied.got, told.is_superseded, applied.certified});
         return;
     }
     // Not final: the client waits on, and for a repeat the wait may be over already.
@@ -256,7 +256,7 @@ void Core::answer_own(const statemachine::Entry& entry, const statemachine::Appl
         if (auto* granted = std::get_if<statemachine::LockGranted>(&end)) {
             if (opened) granted->session = session;
             // Of several locks it may have let go of another one.
-            if (auto over = statemachine::over_since(machine_, entry.command, end)) {
+            if (auto over = statemachine::superseding_outcome(machine_, entry.command, end)) {
                 return answer(pending.ticket, Executed{applied.revision,
                                                        applied.repeated,
                                                        *std::move(over),

@@ -5,7 +5,7 @@
 #include "base/invariant.h"
 #include "core/core.h"
 #include "proto/codec.h"
-#include "statemachine/access/book.h"
+#include "statemachine/access/access_state.h"
 
 namespace gavel::core {
 namespace {

@@ -20,19 +20,19 @@ TimeMs nearest_to(TimeMs time, std::span<const TimeMs> clocks) {
 
 }  // namespace
 
-ClockBook::ClockBook(MemberId self, paxos::Tick now, TimeMs wall)
+ClusterClock::ClusterClock(MemberId self, paxos::Tick now, TimeMs wall)
     : self_(self), at_(now), time_(wall), last_sure_(wall) {}
 
-void ClockBook::tick(paxos::Tick now, TimeMs wall, std::span<const MemberId> voters,
-                     TimeMs logged) {
+void ClusterClock::tick(paxos::Tick now, TimeMs wall, std::span<const MemberId> voters,
+                        TimeMs logged) {
     time_ += static_cast<DurationMs>(now - at_);
     last_sure_ += static_cast<DurationMs>(now - at_);
     at_ = now;
     wall_ = wall;
     const auto monotonic = static_cast<DurationMs>(now - paxos::Tick{});
-    told_[self_] = wall;
-    for (const auto& [member, clock] : told_) offsets_[member] = {clock - monotonic, now};
-    told_.clear();
+    reported_[self_] = wall;
+    for (const auto& [member, clock] : reported_) offsets_[member] = {clock - monotonic, now};
+    reported_.clear();
     std::erase_if(offsets_, [now](const auto& one) { return now - one.second.at > valid_ms; });
 
     credible_.clear();
@@ -59,18 +59,18 @@ void ClockBook::tick(paxos::Tick now, TimeMs wall, std::span<const MemberId> vot
     if (outvoted + majority == std::ssize(voters)) last_sure_ = time_;
 }
 
-void ClockBook::follow(TimeMs logged) {
+void ClusterClock::follow(TimeMs logged) {
     if (credible_.empty() || logged == logged_) return;
     logged_ = logged;
     take(nearest_to(logged, credible_));
     last_sure_ = logged;
 }
 
-bool ClockBook::is_in_doubt() const {
+bool ClusterClock::is_in_doubt() const {
     return !credible_.empty() &&
            credible_.back() - credible_.front() >= statemachine::step_back_ms_min;
 }
 
-void ClockBook::take(TimeMs time) { time_ = std::abs(wall_ - time) <= near_ms ? wall_ : time; }
+void ClusterClock::take(TimeMs time) { time_ = std::abs(wall_ - time) <= near_ms ? wall_ : time; }
 
 }  // namespace gavel::core

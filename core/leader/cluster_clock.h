@@ -13,7 +13,7 @@ namespace gavel::core {
 // What time it is, by the wall clocks of the voters. A clock counts only if a majority shows no
 // later time, and a majority no earlier one, or would if the silent voters were heard. Between two
 // reports each clock is taken to run as this member's monotonic one does. Pure.
-class ClockBook {
+class ClusterClock {
 public:
     // A clock that is so near to the agreed time is taken as it is: the others are heard late.
     static constexpr statemachine::DurationMs near_ms = 1'000;
@@ -21,12 +21,12 @@ public:
     // After so long a voter counts as silent again. Each reports once a second.
     static constexpr std::uint64_t valid_ms = 5'000;
 
-    ClockBook(paxos::MemberId self, paxos::Tick now, statemachine::TimeMs wall);
+    ClusterClock(paxos::MemberId self, paxos::Tick now, statemachine::TimeMs wall);
 
     // It counts from the next tick on, for the last one may lie before a pause.
-    void note(paxos::MemberId from, statemachine::TimeMs clock) { told_[from] = clock; }
+    void record(paxos::MemberId from, statemachine::TimeMs clock) { reported_[from] = clock; }
     bool has_heard(paxos::MemberId from) const {
-        return told_.contains(from) || offsets_.contains(from);
+        return reported_.contains(from) || offsets_.contains(from);
     }
 
     // `logged`, the date of the latest command, decides where the clocks cannot.
@@ -60,7 +60,7 @@ private:
     statemachine::TimeMs wall_{};
     statemachine::TimeMs logged_{};                 // At the last choice.
     std::vector<statemachine::TimeMs> credible_{};  // The clocks that no majority contradicts.
-    std::map<paxos::MemberId, statemachine::TimeMs> told_{};
+    std::map<paxos::MemberId, statemachine::TimeMs> reported_{};
     std::map<paxos::MemberId, Offset> offsets_{};
 };
 

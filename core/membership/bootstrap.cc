@@ -47,29 +47,29 @@ proto::BootstrapBase decided_base(const statemachine::Globals& globals) {
     return {.is_decided = true, .base = epoch.number == 1 ? epoch.first_slot - 1 : 0};
 }
 
-Founding::Founding(paxos::MemberId self, std::size_t founders, Revision wish)
-    : self_(self), founders_(founders), wishes_{{self, wish}} {}
+Bootstrap::Bootstrap(paxos::MemberId self, std::size_t initial_members, Revision wish)
+    : self_(self), initial_members_(initial_members), proposals_{{self, wish}} {}
 
-void Founding::on_base(paxos::MemberId from, const proto::BootstrapBase& message) {
+void Bootstrap::on_base(paxos::MemberId from, const proto::BootstrapBase& message) {
     if (message.base != 0 && !is_base(message.base)) return;
     if (message.is_decided) {
-        told_ = message.base;
-    } else if (from.number <= founders_) {
-        wishes_[from] = message.base;
+        decided_ = message.base;
+    } else if (from.number <= initial_members_) {
+        proposals_[from] = message.base;
     }
 }
 
-void Founding::on_report(const proto::MemberReport& report) {
+void Bootstrap::on_report(const proto::MemberReport& report) {
     // Its sender began at 0, or a quorum has chosen something beyond the base. Each quorum then has
     // a member that knows the base, so nothing can be chosen below it.
-    if (!is_base(report.applied)) told_ = 0;
+    if (!is_base(report.applied)) decided_ = 0;
 }
 
-std::optional<Revision> Founding::base() const {
-    if (told_ || self_.number != 1 || wishes_.size() < founders_) return told_;
+std::optional<Revision> Bootstrap::base() const {
+    if (decided_ || self_.number != 1 || proposals_.size() < initial_members_) return decided_;
     std::vector<Revision> bases;
-    bases.reserve(wishes_.size());
-    for (const auto& [founder, wished] : wishes_) bases.push_back(wished);
+    bases.reserve(proposals_.size());
+    for (const auto& [member, proposed] : proposals_) bases.push_back(proposed);
     std::ranges::sort(bases);
     // The median, so that one wrong clock of three does no harm.
     return bases.front() == 0 ? 0 : bases[bases.size() / 2];

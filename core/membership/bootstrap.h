@@ -28,21 +28,21 @@ proto::BootstrapBase decided_base(const statemachine::Globals& globals);
 // base. Member 1 alone decides, once it has the wishes of all, and tells nobody before the base is
 // on its disk. It cannot decide twice: whoever wished has met it, and would refuse another
 // directory. A founder of the release at 705a2b5 never wishes, and the others begin at 0 with it.
-class Founding {
+class Bootstrap {
 public:
     // A wish of 0 has its way.
-    Founding(paxos::MemberId self, std::size_t founders, statemachine::Revision wish);
+    Bootstrap(paxos::MemberId self, std::size_t initial_members, statemachine::Revision wish);
 
-    proto::BootstrapBase wish() const { return {.base = wishes_.at(self_)}; }
+    proto::BootstrapBase wish() const { return {.base = proposals_.at(self_)}; }
     void on_base(paxos::MemberId from, const proto::BootstrapBase& message);
     void on_report(const proto::MemberReport& report);
     std::optional<statemachine::Revision> base() const;
 
 private:
     paxos::MemberId self_;
-    std::size_t founders_;
-    std::map<paxos::MemberId, statemachine::Revision> wishes_;
-    std::optional<statemachine::Revision> told_{};
+    std::size_t initial_members_;
+    std::map<paxos::MemberId, statemachine::Revision> proposals_;
+    std::optional<statemachine::Revision> decided_{};
 };
 
 }  // namespace gavel::core

@@ -15,12 +15,12 @@ namespace gavel::core {
 // The way to a newer format level (docs/storage.md), as one member goes it. One member marks its
 // directory, whoever hears of a mark does the same, and the leader proposes the rise when all have.
 // The marks are all that is remembered, so a rise that was interrupted goes on by itself. Pure.
-class Rise {
+class FormatUpgrade {
 public:
     using FormatLevel = statemachine::FormatLevel;
 
     // A founder that has not heard all others by then leaves the rise to an operator.
-    static constexpr std::uint64_t founding_ms = 10'000;
+    static constexpr std::uint64_t bootstrap_ms = 10'000;
     // So long after the first leader's start, a founder waits for the rise.
     static constexpr std::uint64_t awaited_ms = 500;
     // A rise that goes well raises no alarm on its way.
@@ -32,7 +32,7 @@ public:
         FormatLevel marked{};
         bool is_fresh{};  // Neither its log nor its state has a command.
     };
-    Rise(const Config& config, paxos::Tick now);
+    FormatUpgrade(const Config& config, paxos::Tick now);
 
     // `at_the_beginning`: it has executed nothing.
     void on_report(paxos::MemberId from, FormatLevel newest, bool at_the_beginning);
@@ -64,14 +64,14 @@ private:
         FormatLevel newest{};
         FormatLevel marked{};
     };
-    void tend_founding(paxos::Tick now, const statemachine::Globals& globals);
+    void upgrade_if_new_cluster(paxos::Tick now, const statemachine::Globals& globals);
 
     paxos::MemberId self_;
     FormatLevel wanted_;
     std::map<paxos::MemberId, Levels> members_;
-    std::optional<paxos::Tick> founds_until_{};
+    std::optional<paxos::Tick> bootstrap_until_{};
     bool saw_the_beginning_ = false;
-    FormatLevel founded_for_{};  // The level that it wanted because the cluster was new.
+    FormatLevel bootstrap_level_{};  // The level that it wanted because the cluster was new.
     std::optional<paxos::Tick> led_since_{};
     std::optional<paxos::Tick> open_since_{};  // A rise is possible, or has begun.
 };

@@ -34,7 +34,7 @@ std::optional<Obstacle> obstacle_at(const MemberView& view, bool is_heard) {
 
 }  // namespace
 
-std::vector<Obstacle> obstacles_to_rise(const Status& status, std::chrono::milliseconds within) {
+std::vector<Obstacle> obstacles_to_upgrade(const Status& status, std::chrono::milliseconds within) {
     std::vector<Obstacle> obstacles;
     for (const MemberView& view : status.members) {
         const bool is_heard =

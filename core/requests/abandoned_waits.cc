@@ -14,21 +14,21 @@ constexpr std::size_t at_once_max = 256;
 
 }  // namespace
 
-void Absences::note(const statemachine::Ptr<statemachine::Waiter>& waiter) {
+void AbandonedWaits::track(const statemachine::Ptr<statemachine::Waiter>& waiter) {
     if (waiter->leave_after == 0) return forget(waiter->place);
     places_[waiter->place] = {.waiter = waiter};
 }
 
-void Absences::note_request(statemachine::Revision place) {
+void AbandonedWaits::on_request(statemachine::Revision place) {
     const auto found = places_.find(place);
     if (found != places_.end()) found->second.unasked_since.reset();
 }
 
-void Absences::on_dropped(std::uint64_t ticket, paxos::Tick now) {
+void AbandonedWaits::on_dropped(std::uint64_t ticket, paxos::Tick now) {
     if (unexecuted_.erase(ticket) > 0) looking_since_ = now;
 }
 
-std::vector<statemachine::LeaveQueue> Absences::due(paxos::Tick now, const Unasked& unasked) {
+std::vector<statemachine::LeaveQueue> AbandonedWaits::due(paxos::Tick now, const Unasked& unasked) {
     std::vector<statemachine::LeaveQueue> commands;
     if (places_.empty() || now - looked_at_ < look_every_ms) return commands;
     if (now - looked_at_ > pause_ms) looking_since_ = now;

@@ -15,13 +15,13 @@ namespace gavel::core {
 
 // The places in queues that are to go when no request for them is open (AcquireLock::leave_after).
 // Pure; every member has all of them.
-class Absences {
+class AbandonedWaits {
 public:
     // A waiter's row was written, or is gone.
-    void note(const statemachine::Ptr<statemachine::Waiter>& waiter);
+    void track(const statemachine::Ptr<statemachine::Waiter>& waiter);
     // A request for the place is open now. A repeat writes no row, and may be gone by the next
     // look.
-    void note_request(statemachine::Revision place);
+    void on_request(statemachine::Revision place);
     void forget(statemachine::Revision place) { places_.erase(place); }
 
     // An acquire that waits has arrived at this member. It may be a retry for any place, and only

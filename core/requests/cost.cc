@@ -4,7 +4,7 @@
 #include <string>
 #include <variant>
 
-#include "statemachine/access/book.h"
+#include "statemachine/access/access_state.h"
 
 namespace gavel::core {
 namespace {
@@ -12,18 +12,18 @@ namespace {
 using namespace statemachine;  // NOLINT(google-build-using-namespace)
 
 // Beyond this nothing is counted: the command goes alone in any case.
-constexpr std::uint64_t weight_max = value_bytes_max;
-constexpr std::uint64_t name_weight = 512;
-constexpr std::size_t names_counted = weight_max / name_weight;
+constexpr std::uint64_t cost_max = value_bytes_max;
+constexpr std::uint64_t name_cost = 512;
+constexpr std::size_t names_counted = cost_max / name_cost;
 // One wait is cheap, but those of a crowd come together. With other claims a search may follow.
 constexpr std::size_t crowd = 64;
-constexpr std::uint64_t wait_weight = 8U << 10U;
-constexpr std::uint64_t search_weight_min = 128U << 10U;
-constexpr std::uint64_t search_weight_max = 512U << 10U;  // A search gives up.
+constexpr std::uint64_t wait_cost = 8U << 10U;
+constexpr std::uint64_t search_cost_min = 128U << 10U;
+constexpr std::uint64_t search_cost_max = 512U << 10U;  // A search gives up.
 
 // Each lock keeps a copy of the metadata, and each wait one of its caller. Those of one lock are
 // never heavy.
-std::uint64_t copies_weight(const AcquireLocks& several, std::size_t caller_bytes) {
+std::uint64_t copies_cost(const AcquireLocks& several, std::size_t caller_bytes) {
     constexpr std::uint64_t heavy = 8U << 10U;
     const std::uint64_t bytes = several.locks.size() * (several.details.metadata.size() +
                                                         (several.wait > 0 ? caller_bytes : 0));
@@ -35,7 +35,7 @@ std::size_t crowd_at(const std::string& lock, const Machine& state) {
     return view ? view->queue_length + view->holder_count : 0;
 }
 
-struct Scales {
+struct CostEstimator {
     const Machine& state;
     bool expects_a_crowd{};
     std::size_t caller_bytes{};
@@ -45,8 +45,8 @@ struct Scales {
     std::uint64_t operator()(const DeletePrefix& all) const { return below(all.key); }
     std::uint64_t operator()(const RollBack& back) const {
         if (!back.is_prefix) return size_of(state.key_at(back.target, back.to).value);
-        const std::uint64_t names = name_weight * state.name_count(back.target, names_counted);
-        if (names >= weight_max || back.to > state.applied()) return names;
+        const std::uint64_t names = name_cost * state.name_count(back.target, names_counted);
+        if (names >= cost_max || back.to > state.applied()) return names;
         return names + sum(state.keys_at(back.target, {}, names_counted, back.to).keys, size_of);
     }
     std::uint64_t operator()(const AcquireLock& one) const {
@@ -56,7 +56,7 @@ struct Scales {
         const std::uint64_t waits = sum(several.locks, [&](const auto& one) {
             return several.wait > 0 ? waiting(one.name, several.session) : 0;
         });
-        return waits + copies_weight(several, caller_bytes);
+        return waits + copies_cost(several, caller_bytes);
     }
     std::uint64_t operator()(const Transact& all) const {
         return sum(all.compares, *this) + sum(all.then, *this) + sum(all.otherwise, *this);
@@ -66,7 +66,7 @@ struct Scales {
         return compare.value.size() + (reads_all ? size_of(state.key(compare.name)) : 0);
     }
     std::uint64_t operator()(const Operation& one) const {
-        return name_weight / 4 + std::visit(*this, one);
+        return name_cost / 4 + std::visit(*this, one);
     }
     std::uint64_t operator()(const PutOperation& put) const { return put.value.size(); }
     std::uint64_t operator()(const DeleteOperation& one) const {
@@ -74,10 +74,10 @@ struct Scales {
     }
     std::uint64_t operator()(const ConsulTransact& all) const { return sum(all.operations, *this); }
     std::uint64_t operator()(const ConsulOperation& one) const {
-        return name_weight / 4 + one.value.size() + (one.names_a_tree() ? tree(one.key) : 0);
+        return name_cost / 4 + one.value.size() + (one.names_a_tree() ? tree(one.key) : 0);
     }
-    std::uint64_t operator()(const ChangeAccess&) const { return copy_of_book(); }
-    std::uint64_t operator()(const NoteTokenUses&) const { return copy_of_book(); }
+    std::uint64_t operator()(const ChangeAccess&) const { return access_state_copy(); }
+    std::uint64_t operator()(const NoteTokenUses&) const { return access_state_copy(); }
     // A get is light, too: its value is shared, not copied.
     template <class Light>
     std::uint64_t operator()(const Light&) const {
@@ -86,27 +86,27 @@ struct Scales {
 
     static std::uint64_t size_of(const Ptr<KeyValue>& key) { return key ? key->value.size() : 0; }
 
-    template <class Parts, class Weigh>
-    static std::uint64_t sum(const Parts& parts, Weigh weigh) {
-        std::uint64_t weight = 0;
+    template <class Parts, class Estimate>
+    static std::uint64_t sum(const Parts& parts, Estimate estimate) {
+        std::uint64_t cost = 0;
         for (const auto& part : parts) {
-            if (weight < weight_max) weight += weigh(part);
+            if (cost < cost_max) cost += estimate(part);
         }
-        return weight;
+        return cost;
     }
 
-    std::uint64_t copy_of_book() const {
-        const AccessBook& book = *state.access();
-        return name_weight / 4 *
-               (book.policies.size() + 2 * book.identities.size() + book.tokens.size() +
-                book.certificates.size());
+    std::uint64_t access_state_copy() const {
+        const AccessState& access_state = *state.access();
+        return name_cost / 4 *
+               (access_state.policies.size() + 2 * access_state.identities.size() + access_state.tokens.size() +
+                access_state.certificates.size());
     }
 
     std::uint64_t below(const std::string& key) const { return tree(key + '/'); }
 
     std::uint64_t tree(const std::string& prefix) const {
         return sum(state.keys(prefix, {}, names_counted),
-                   [](const auto& one) { return name_weight + size_of(one); });
+                   [](const auto& one) { return name_cost + size_of(one); });
     }
 
     std::uint64_t waiting(const std::string& name, SessionId session) const {
@@ -114,28 +114,28 @@ struct Scales {
         if (!expects_a_crowd && ahead < crowd) return 0;
         const bool has_claims =
             state.held_count_of(session) + state.waited_for_count_of(session) > 0;
-        if (!has_claims || state.place(name, session) != 0) return wait_weight;
-        return std::clamp(ahead * name_weight, search_weight_min, search_weight_max);
+        if (!has_claims || state.place(name, session) != 0) return wait_cost;
+        return std::clamp(ahead * name_cost, search_cost_min, search_cost_max);
     }
 };
 
 }  // namespace
 
-bool is_crowded(const std::string& lock, const Machine& state, std::size_t coming) {
+bool is_contended(const std::string& lock, const Machine& state, std::size_t coming) {
     return coming + crowd_at(lock, state) >= crowd;
 }
 
 bool is_bulky_acquire(const Command& command) {
     const auto* several = std::get_if<AcquireLocks>(&command);
-    return several != nullptr && copies_weight(*several, 0) > 0;
+    return several != nullptr && copies_cost(*several, 0) > 0;
 }
 
-std::uint64_t weight_in_a_crowd(const Command& command, const Machine& state) {
-    return std::min(std::visit(Scales{state, true}, command), weight_max);
+std::uint64_t contended_cost_of(const Command& command, const Machine& state) {
+    return std::min(std::visit(CostEstimator{state, true}, command), cost_max);
 }
 
-std::uint64_t weight_of(const Command& command, const Machine& state, const Caller& caller) {
-    return std::min(std::visit(Scales{state, false, caller.bytes()}, command), weight_max);
+std::uint64_t cost_of(const Command& command, const Machine& state, const Caller& caller) {
+    return std::min(std::visit(CostEstimator{state, false, caller.bytes()}, command), cost_max);
 }
 
 }  // namespace gavel::core

@@ -27,14 +27,14 @@ LocksAsked locks_asked_by(const statemachine::Command& command) {
     return asked;
 }
 
-bool lets_go(const statemachine::Command& command) {
+bool is_release(const statemachine::Command& command) {
     return std::holds_alternative<statemachine::ReleaseLock>(command);
 }
 
 }  // namespace
 
-LockLine::Lines LockLine::lines_for(const statemachine::Command& command,
-                                    const statemachine::Machine& state) const {
+LockAdmissionQueue::Lines LockAdmissionQueue::lines_for(const statemachine::Command& command,
+                                                        const statemachine::Machine& state) const {
     const LocksAsked asked = locks_asked_by(command);
     if (!asked.waits && lines_.empty()) return {};
     Lines lines;
@@ -46,17 +46,17 @@ LockLine::Lines LockLine::lines_for(const statemachine::Command& command,
                                                 : state.place(*name, asked.session) != 0 ||
                                                       state.holder(*name, asked.session) != nullptr;
         const auto line = lines_.find(lines.emplace_back(Line{*name, asks_again}));
-        const bool follows_others = line != lines_.end() && !lets_go(command) &&
+        const bool follows_others = line != lines_.end() && !is_release(command) &&
                                     (asked.waits || line->second.for_this_lock > 0);
         const bool is_reason = follows_its_own || follows_others ||
-                               (asked.waits && is_crowded(*name, state, coming_for(*name)));
+                               (asked.waits && is_contended(*name, state, coming_for(*name)));
         if (is_reason && !std::exchange(lines_up, true)) std::swap(lines.front(), lines.back());
     }
     if (!lines_up) lines.clear();
     return lines;
 }
 
-void LockLine::pass_by(std::uint64_t ticket, const statemachine::Command& command) {
+void LockAdmissionQueue::pass_by(std::uint64_t ticket, const statemachine::Command& command) {
     const LocksAsked asked = locks_asked_by(command);
     if (!asked.waits) return;
     for (const auto* name : asked.names) {
@@ -66,22 +66,23 @@ void LockLine::pass_by(std::uint64_t ticket, const statemachine::Command& comman
     }
 }
 
-std::size_t LockLine::coming_for(const std::string& lock) const {
+std::size_t LockAdmissionQueue::coming_for(const std::string& lock) const {
     const auto coming = coming_.find(lock);
     return coming == coming_.end() ? 0 : coming->second;
 }
 
-Sluice::Refused LockLine::hold(Lines lines, std::uint64_t weight, Sluice::Held held) {
+AdmissionQueue::Refused LockAdmissionQueue::hold(Lines lines, std::uint64_t cost,
+                                                 AdmissionQueue::Held held) {
     const auto is_full = [this](const Line& line) {
         const auto present = lines_.find(line);
         return present != lines_.end() && present->second.numbers.size() >= limits_.waiting;
     };
     const auto& command = held.submission.command;
-    if (!lets_go(command) && std::ranges::any_of(lines, is_full)) return {held.ticket};
+    if (!is_release(command) && std::ranges::any_of(lines, is_full)) return {held.ticket};
     const Number number = ++last_number_;
     Waiting& one = waiting_[number];
     one.session = locks_asked_by(command).session;
-    one.weight = weight;
+    one.cost = cost;
     one.held = std::move(held);
     for (Line& line : lines) {
         Standing& standing = lines_[line];
@@ -98,60 +99,60 @@ Sluice::Refused LockLine::hold(Lines lines, std::uint64_t weight, Sluice::Held h
     return {};
 }
 
-void LockLine::make_ready(Number number) {
+void LockAdmissionQueue::make_ready(Number number) {
     const Waiting& one = waiting_.at(number);
-    if (one.weight == 0) {
-        weightless_.insert(number);
+    if (one.cost == 0) {
+        costless_.insert(number);
     } else {
         ready_.emplace(one.lines.front(), number);
     }
 }
 
-std::optional<LockLine::Number> LockLine::next_turn() {
-    if (!weightless_.empty()) return *weightless_.begin();
+std::optional<LockAdmissionQueue::Number> LockAdmissionQueue::next_turn() {
+    if (!costless_.empty()) return *costless_.begin();
     if (ready_.empty()) return std::nullopt;
     auto next = ready_.upper_bound(served_last_);
     if (next == ready_.end()) next = ready_.begin();
-    const std::uint64_t weight = waiting_.at(next->second).weight;
-    if (weight_ > 0 && weight_ + weight > limits_.under_way) return std::nullopt;
+    const std::uint64_t cost = waiting_.at(next->second).cost;
+    if (cost_ > 0 && cost_ + cost > limits_.under_way) return std::nullopt;
     served_last_ = next->first;
     return next->second;
 }
 
-std::optional<Sluice::Held> LockLine::let_go(paxos::Tick now) {
+std::optional<AdmissionQueue::Held> LockAdmissionQueue::admit_next(paxos::Tick now) {
     const auto number = next_turn();
     if (!number) return std::nullopt;
     Waiting one = take(*number);
-    weight_ += one.weight;
-    under_way_[one.held.ticket] = one.weight;
+    cost_ += one.cost;
+    in_flight_[one.held.ticket] = one.cost;
     one.held.submission.timeout -= one.held.waited(now);
     return std::move(one.held);
 }
 
-void LockLine::on_done(std::uint64_t ticket) {
-    const auto passage = under_way_.extract(ticket);
-    if (!passage.empty()) weight_ -= passage.mapped();
+void LockAdmissionQueue::on_done(std::uint64_t ticket) {
+    const auto admitted = in_flight_.extract(ticket);
+    if (!admitted.empty()) cost_ -= admitted.mapped();
     while (const auto passed = passing_.extract(ticket)) {
         if (--passed.mapped()->second == 0) coming_.erase(passed.mapped());
     }
 }
 
-Sluice::Refused LockLine::expire(paxos::Tick now, bool all) {
-    Sluice::Refused refused;
+AdmissionQueue::Refused LockAdmissionQueue::expire(paxos::Tick now, bool all) {
+    AdmissionQueue::Refused refused;
     // What a release waits behind is older, and so over by the time that it would be.
     for (auto next = waiting_.begin(); next != waiting_.end();) {
         const auto& [number, one] = *next++;
-        if (all || (!lets_go(one.held.submission.command) && one.held.is_over(now))) {
+        if (all || (!is_release(one.held.submission.command) && one.held.is_over(now))) {
             refused.push_back(take(number).held.ticket);
         }
     }
     return refused;
 }
 
-LockLine::Waiting LockLine::take(Number number) {
+LockAdmissionQueue::Waiting LockAdmissionQueue::take(Number number) {
     Waiting one = std::move(waiting_.extract(number).mapped());
     if (one.behind == 0) ready_.erase(one.lines.front());
-    weightless_.erase(number);
+    costless_.erase(number);
     --lines_.at(one.lines.front()).for_this_lock;
     for (const Line& line : one.lines) {
         auto& numbers = lines_.at(line).numbers;

@@ -17,10 +17,10 @@ namespace gavel::core {
 // Lets the waits for crowded locks go a few at a time, as the Sluice does with other heavy
 // commands. Their order decides who gets a lock, so a command stands in a line of each lock that it
 // names, and goes when it is the first of them all. The lines take turns.
-class LockLine {
+class LockAdmissionQueue {
 public:
     struct Limits {
-        std::uint64_t under_way = 1U << 20U;  // Of weights (core/requests/cost.h), from all lines.
+        std::uint64_t under_way = 1U << 20U;  // Of costs (core/requests/cost.h), from all lines.
         std::size_t waiting = 16'384;         // Acquires in one line.
     };
     struct Line {
@@ -33,7 +33,7 @@ public:
     };
     using Lines = std::vector<Line>;  // The first is the reason to line up.
 
-    explicit LockLine(Limits limits) : limits_(limits) {}
+    explicit LockAdmissionQueue(Limits limits) : limits_(limits) {}
 
     // Empty: it passes by. A release lines up only behind a command of its own session.
     Lines lines_for(const statemachine::Command& command, const statemachine::Machine& state) const;
@@ -43,16 +43,16 @@ public:
     void pass_by(std::uint64_t ticket, const statemachine::Command& command);
 
     // These four are as those of the Sluice. A release is never refused.
-    Sluice::Refused hold(Lines lines, std::uint64_t weight, Sluice::Held held);
-    std::optional<Sluice::Held> let_go(paxos::Tick now);
+    AdmissionQueue::Refused hold(Lines lines, std::uint64_t cost, AdmissionQueue::Held held);
+    std::optional<AdmissionQueue::Held> admit_next(paxos::Tick now);
     void on_done(std::uint64_t ticket);
-    Sluice::Refused expire(paxos::Tick now, bool all);
+    AdmissionQueue::Refused expire(paxos::Tick now, bool all);
 
 private:
     using Number = std::uint64_t;  // In the order of arrival.
     struct Waiting {
-        std::uint64_t weight{};
-        Sluice::Held held{};
+        std::uint64_t cost{};
+        AdmissionQueue::Held held{};
         statemachine::SessionId session{};
         Lines lines{};
         std::size_t behind{};  // In so many of them it is not the first.
@@ -78,12 +78,12 @@ private:
     std::map<Line, Standing> lines_;  // None is empty.
     // Who is the first of all its lines: by its reason, or apart if it needs no room.
     std::map<Line, Number> ready_;
-    std::set<Number> weightless_;
+    std::set<Number> costless_;
     Line served_last_{};
     // A session's commands for one lock share a line, and so keep their order.
     std::map<std::pair<statemachine::SessionId, std::string>, Asked> asked_;
-    std::map<std::uint64_t, std::uint64_t> under_way_;  // Weights, by ticket.
-    std::uint64_t weight_ = 0;                          // Their sum.
+    std::map<std::uint64_t, std::uint64_t> in_flight_;  // Costs, by ticket.
+    std::uint64_t cost_ = 0;                            // Their sum.
     Coming coming_;
     std::multimap<std::uint64_t, Coming::iterator> passing_;  // By ticket.
 };

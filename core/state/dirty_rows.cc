@@ -59,7 +59,7 @@ void DirtyRows::merge(const Place& latest) {
     places.erase(place);
 }
 
-RowPile DirtyRows::take() {
+RowBlocks DirtyRows::take() {
     merge_latest();
     std::ranges::sort(holes_, std::greater{});
     for (const std::uint32_t hole : holes_) {
@@ -71,7 +71,7 @@ RowPile DirtyRows::take() {
     of_requests_.clear();
     for (Places& places : of_others_) places.clear();
     bytes_ = 0;
-    return std::exchange(rows_, RowPile());
+    return std::exchange(rows_, RowBlocks());
 }
 
 DirtyRows::Places& DirtyRows::places_of(statemachine::Table table, std::uint64_t hash) {

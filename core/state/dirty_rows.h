@@ -23,7 +23,7 @@ public:
     // then overlap. Until then a row may count twice in size() and bytes().
     void merge_latest();
     // Each key once; not sorted.
-    RowPile take();
+    RowBlocks take();
 
     std::size_t size() const { return rows_.size() - holes_.size(); }
     std::uint64_t bytes() const { return bytes_; }  // Of pages that a commit writes anew, about.
@@ -43,7 +43,7 @@ private:
     };
     struct HaveOneKey {
         using is_transparent = void;
-        const RowPile* rows{};
+        const RowBlocks* rows{};
         bool operator()(std::uint64_t hash, const Place& place) const { return hash == place.hash; }
         bool operator()(const Place& one, const Place& other) const {
             return one.hash == other.hash && (*rows)[one.at].key == (*rows)[other.at].key;
@@ -55,7 +55,7 @@ private:
     Places& places_of(statemachine::Table table, std::uint64_t hash);
     std::uint32_t store(statemachine::Row&& row);
 
-    RowPile rows_;
+    RowBlocks rows_;
     std::vector<std::uint32_t> holes_;  // Rows without a value; the next ones replace them.
     std::vector<Place> latest_;         // Stored and counted, but not merged yet.
     std::uint64_t latest_bytes_ = 0;

@@ -5,8 +5,8 @@
 #include <iterator>
 #include <utility>
 
-#include "core/state/hash_book.h"
 #include "core/requests/cost.h"
+#include "core/state/hash_book.h"
 #include "proto/codec.h"
 
 namespace gavel::core {
@@ -52,9 +52,9 @@ void Replay::execute(const Entries& entries, Machine& machine,
         if (at % Machine::expected_max == 0) expect_puts(std::span(entries).subspan(at), machine);
         const statemachine::Revision slot = machine.applied() + 1;
         if (const auto& entry = entries[at]) {
-            replayed_.weight += weight_of(entry->command, machine, entry->caller);
+            replayed_.cost += cost_of(entry->command, machine, entry->caller);
             auto applied = machine.apply(slot, *entry);
-            replayed_.weight += changed_row_weight * applied.changed.size();
+            replayed_.cost += changed_row_cost * applied.changed.size();
             if (rows.size() + applied.changed.size() > rows_at_once)
                 changed(std::exchange(rows, {}));
             rows.reserve(rows_at_once);

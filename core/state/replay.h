@@ -17,7 +17,7 @@ namespace gavel::core {
 // What a machine has executed beyond the state on the disk, before a core gets it.
 struct Replayed {
     std::uint64_t slots{};
-    std::uint64_t weight{};
+    std::uint64_t cost{};
     bool disk_lacks_founding{};
     std::vector<proto::StateHash> hashes{};
     std::unique_ptr<DirtyRows> dirty = std::make_unique<DirtyRows>();

@@ -10,12 +10,12 @@ namespace gavel::core {
 
 // Rows by number. It grows without moving them: a vector would hold up the core for 20 ms when it
 // doubles. A deque is slow to find a row, and a put looks for many.
-class RowPile {
+class RowBlocks {
 public:
     using Block = std::vector<statemachine::Row>;
 
     struct Iterator {
-        const RowPile* pile{};
+        const RowBlocks* pile{};
         std::size_t at{};
         const statemachine::Row& operator*() const { return (*pile)[at]; }
         void operator++() { ++at; }

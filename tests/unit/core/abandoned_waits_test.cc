@@ -57,7 +57,7 @@ protected:
     }
     std::size_t queue_length() { return cluster.core(member).machine().queue_length("a"); }
 
-    CoreCluster cluster{3, {}, {.lock_line = {.under_way = 1}}};
+    CoreCluster cluster{3, {}, {.lock_admission = {.under_way = 1}}};
     const std::uint16_t member = cluster.follower();
     std::vector<statemachine::SessionId> sessions{};
     std::shared_ptr<int> connections = std::make_shared<int>();

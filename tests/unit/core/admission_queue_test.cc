@@ -14,57 +14,58 @@ using namespace std::chrono_literals;
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-class SluiceTest : public testing::Test {
+class AdmissionQueueTest : public testing::Test {
 protected:
-    Sluice::Refused hold(std::uint64_t ticket, std::uint64_t weight) {
-        return sluice.hold(weight, {ticket, {.timeout = timeout}, now});
+    AdmissionQueue::Refused hold(std::uint64_t ticket, std::uint64_t cost) {
+        return admission.hold(cost, {ticket, {.timeout = timeout}, now});
     }
-    std::vector<std::uint64_t> let_go() {
+    std::vector<std::uint64_t> admit_next() {
         std::vector<std::uint64_t> tickets;
-        while (const auto next = sluice.let_go(now)) tickets.push_back(next->ticket);
+        while (const auto next = admission.admit_next(now)) tickets.push_back(next->ticket);
         return tickets;
     }
-    void pass(std::uint64_t ms) { sluice.tick(now = now + ms); }
+    void pass(std::uint64_t ms) { admission.tick(now = now + ms); }
     void come_light(std::uint64_t per_second, std::uint64_t ms) {
-        for (const Tick end = now + ms; now < end; pass(1'000 / per_second)) sluice.on_light(now);
-        sluice.on_light(now);
+        for (const Tick end = now + ms; now < end; pass(1'000 / per_second))
+            admission.on_cheap_command(now);
+        admission.on_cheap_command(now);
     }
     // How long the next has to wait behind a command that took so long.
     std::uint64_t rest_after(std::uint64_t ms) {
         hold(1, 200);
         hold(2, 200);
-        EXPECT_THAT(let_go(), ElementsAre(1)) << "one goes, however heavy";
-        sluice.on_done(1, now);
+        EXPECT_THAT(admit_next(), ElementsAre(1)) << "one goes, however heavy";
+        admission.on_done(1, now);
         pass(ms);
         const Tick done = now;
-        while (let_go().empty() && now - done < 10'000) pass(1);
+        while (admit_next().empty() && now - done < 10'000) pass(1);
         const std::uint64_t rest = now - done;
-        sluice.on_done(2, now);
+        admission.on_done(2, now);
         pass(0);
         return rest;
     }
 
     std::chrono::milliseconds timeout = 10s;
     Tick now{1'000};
-    Sluice sluice{{.heavy = 10, .under_way = 100, .waiting = 1'000}};
+    AdmissionQueue admission{{.heavy = 10, .under_way = 100, .waiting = 1'000}};
 };
 
-TEST_F(SluiceTest, BoundsWhatIsUnderWayByItsWeight) {
+TEST_F(AdmissionQueueTest, BoundsTheCostInFlight) {
     for (std::uint64_t ticket = 1; ticket <= 4; ++ticket) hold(ticket, 200);
 
-    EXPECT_THAT(let_go(), ElementsAre(1, 2));
-    sluice.on_done(2, now);
-    sluice.on_done(2, now);
-    EXPECT_THAT(let_go(), ElementsAre(3));
+    EXPECT_THAT(admit_next(), ElementsAre(1, 2));
+    admission.on_done(2, now);
+    admission.on_done(2, now);
+    EXPECT_THAT(admit_next(), ElementsAre(3));
 }
 
-TEST_F(SluiceTest, RestsAsLongAsACommandTookBesideAFewLightOnes) {
+TEST_F(AdmissionQueueTest, RestsAsLongAsACommandTookBesideAFewLightOnes) {
     come_light(10, 5'000);
 
     EXPECT_EQ(rest_after(30), 30U);
 }
 
-TEST_F(SluiceTest, RestsThreeTimesAsLongWhileManyLightOnesCome) {
+TEST_F(AdmissionQueueTest, RestsThreeTimesAsLongWhileManyLightOnesCome) {
     come_light(50, 5'000);
     EXPECT_EQ(rest_after(30), 90U);
 
@@ -73,31 +74,31 @@ TEST_F(SluiceTest, RestsThreeTimesAsLongWhileManyLightOnesCome) {
 }
 
 // A command may have taken long for want of a leader.
-TEST_F(SluiceTest, BoundsARest) {
+TEST_F(AdmissionQueueTest, BoundsARest) {
     come_light(50, 5'000);
 
     EXPECT_EQ(rest_after(300), 600U);
 }
 
-TEST_F(SluiceTest, EndsARestBeforeTheNextCommandWouldBeRefused) {
+TEST_F(AdmissionQueueTest, EndsARestBeforeTheNextCommandWouldBeRefused) {
     timeout = 1s;
     come_light(50, 5'000);
 
     EXPECT_EQ(rest_after(300), 250U);
 }
 
-TEST_F(SluiceTest, LetsOneThatFillsTheRoomGoBesideATrickleOfOthers) {
-    sluice.on_light(now);
+TEST_F(AdmissionQueueTest, LetsOneThatFillsTheRoomGoBesideATrickleOfOthers) {
+    admission.on_cheap_command(now);
     hold(1, 10);
-    EXPECT_THAT(let_go(), ElementsAre(1));
+    EXPECT_THAT(admit_next(), ElementsAre(1));
 
     hold(2, 100);
-    EXPECT_THAT(let_go(), ElementsAre(2));
+    EXPECT_THAT(admit_next(), ElementsAre(2));
     hold(3, 100);
-    EXPECT_THAT(let_go(), IsEmpty());
+    EXPECT_THAT(admit_next(), IsEmpty());
 }
 
-TEST_F(SluiceTest, RefusesTheHeaviestAtOnceWhenTooMuchWaits) {
+TEST_F(AdmissionQueueTest, RefusesTheHeaviestAtOnceWhenTooMuchWaits) {
     hold(1, 500);
     EXPECT_THAT(hold(2, 500), IsEmpty());
 
@@ -105,25 +106,25 @@ TEST_F(SluiceTest, RefusesTheHeaviestAtOnceWhenTooMuchWaits) {
     EXPECT_THAT(hold(4, 10), ElementsAre(2));
 }
 
-TEST_F(SluiceTest, LeavesACommandHalfOfItsTime) {
+TEST_F(AdmissionQueueTest, LeavesACommandHalfOfItsTime) {
     hold(1, 400);
     hold(2, 400);
     pass(4'999);
 
-    EXPECT_THAT(sluice.expire(now, false), IsEmpty());
-    EXPECT_EQ(sluice.let_go(now).value().submission.timeout, 5'001ms);
-    EXPECT_THAT(sluice.expire(now + 1, false), ElementsAre(2));
+    EXPECT_THAT(admission.expire(now, false), IsEmpty());
+    EXPECT_EQ(admission.admit_next(now).value().submission.timeout, 5'001ms);
+    EXPECT_THAT(admission.expire(now + 1, false), ElementsAre(2));
 }
 
-TEST_F(SluiceTest, DropsAWaitWhoseClientHasGone) {
+TEST_F(AdmissionQueueTest, DropsAWaitWhoseClientHasGone) {
     auto client = std::make_shared<int>();
-    sluice.hold(10, {1, {.timeout = 10s, .asker = client}, now});
-    EXPECT_THAT(sluice.expire(now, false), IsEmpty());
+    admission.hold(10, {1, {.timeout = 10s, .asker = client}, now});
+    EXPECT_THAT(admission.expire(now, false), IsEmpty());
 
     client.reset();
 
-    EXPECT_THAT(sluice.expire(now, false), ElementsAre(1));
-    EXPECT_THAT(let_go(), IsEmpty());
+    EXPECT_THAT(admission.expire(now, false), ElementsAre(1));
+    EXPECT_THAT(admit_next(), IsEmpty());
 }
 
 core::Submission heavy_put(std::uint64_t number) {
@@ -132,7 +133,7 @@ core::Submission heavy_put(std::uint64_t number) {
 }
 
 TEST(HeavyCommands, AreOvertakenByALightOneAndRefusedBeyondTheBound) {
-    CoreCluster cluster(3, {}, {.sluice = {.waiting = 4U << 20U}});
+    CoreCluster cluster(3, {}, {.admission = {.waiting = 4U << 20U}});
     const auto member = cluster.follower();
     cluster.submit(member, put("light", "1"));
     for (std::uint64_t ticket = 101; ticket <= 106; ++ticket) {
@@ -150,7 +151,7 @@ TEST(HeavyCommands, AreOvertakenByALightOneAndRefusedBeyondTheBound) {
 }
 
 TEST(HeavyCommands, ThatWaitAreSentOnByAMemberThatStops) {
-    CoreCluster cluster(1, {}, {.sluice = {.under_way = 1}});
+    CoreCluster cluster(1, {}, {.admission = {.under_way = 1}});
     cluster.submit(cluster.leader(), put("light", "1"));
     cluster.core(1).submit(101, heavy_put(101));
     cluster.core(1).submit(102, heavy_put(102));
@@ -181,8 +182,8 @@ std::vector<std::size_t> keys_by_turn(const Core::Limits& limits) {
 
 TEST(CoreTurn, LeavesChosenCommandsToTheNextOneWhenItHasDoneEnough) {
     EXPECT_THAT(keys_by_turn({}), ElementsAre(5));
-    EXPECT_THAT(keys_by_turn({.turn_weight = 1}), ElementsAre(1, 2, 3, 4, 5));
-    EXPECT_THAT(keys_by_turn({.turn_weight = 1, .unexecuted = 2}), ElementsAre(3, 4, 5));
+    EXPECT_THAT(keys_by_turn({.turn_cost = 1}), ElementsAre(1, 2, 3, 4, 5));
+    EXPECT_THAT(keys_by_turn({.turn_cost = 1, .unexecuted = 2}), ElementsAre(3, 4, 5));
 }
 
 TEST(CoreTurn, ExecutesInARowAtItsEnd) {
@@ -223,7 +224,7 @@ TEST(CoreTurn, ExecutesBeforeAHandOverATickOrAForwardedCommand) {
 }
 
 TEST(CoreTurn, EndsBeforeALongCommandSoThatTheOthersHearOfItFirst) {
-    CoreCluster cluster(1, {}, {.turn_weight = 8U << 10U});
+    CoreCluster cluster(1, {}, {.turn_cost = 8U << 10U});
     Core& core = cluster.core(cluster.leader());
     for (std::uint64_t ticket = 1; ticket <= 20; ++ticket) {
         core.submit(ticket, {.command = put("a/" + std::to_string(ticket), "v"), .timeout = 1s});
@@ -240,37 +241,37 @@ TEST(CoreTurn, EndsBeforeALongCommandSoThatTheOthersHearOfItFirst) {
     EXPECT_EQ(core.machine().key_count(), 0U);
 }
 
-TEST(Weight, CountsWhatAShortCommandMeetsInTheState) {
+TEST(Cost, CountsWhatAShortCommandMeetsInTheState) {
     using statemachine::DeletePrefix;
     using statemachine::RollBack;
     CoreCluster cluster(1);
     const auto& state = cluster.core(cluster.leader()).machine();
-    const auto is_heavy = [&](const statemachine::Command& command) {
-        return Sluice({}).is_heavy(weight_of(command, state));
+    const auto is_expensive = [&](const statemachine::Command& command) {
+        return AdmissionQueue({}).is_expensive(cost_of(command, state));
     };
     for (int i = 0; i < 20; ++i) cluster.submit(1, put("many/" + std::to_string(i), "v"));
     cluster.submit(1, put("few/large", std::string(10'000, 'v')));
     const auto then = state.applied();
     EXPECT_FALSE(
-        is_heavy(statemachine::Transact{.then = {statemachine::GetOperation{"few/large"}}}));
+        is_expensive(statemachine::Transact{.then = {statemachine::GetOperation{"few/large"}}}));
     cluster.submit(1, put("few/large", "no longer"));
 
-    EXPECT_TRUE(is_heavy(DeletePrefix{.key = "many"}));
-    EXPECT_FALSE(is_heavy(DeletePrefix{.key = "few"}));
-    EXPECT_TRUE(is_heavy(RollBack{.target = "many/", .is_prefix = true, .to = then}));
-    EXPECT_TRUE(is_heavy(RollBack{.target = "few/large", .to = then}));
-    EXPECT_FALSE(is_heavy(RollBack{.target = "many/1", .to = then}));
+    EXPECT_TRUE(is_expensive(DeletePrefix{.key = "many"}));
+    EXPECT_FALSE(is_expensive(DeletePrefix{.key = "few"}));
+    EXPECT_TRUE(is_expensive(RollBack{.target = "many/", .is_prefix = true, .to = then}));
+    EXPECT_TRUE(is_expensive(RollBack{.target = "few/large", .to = then}));
+    EXPECT_FALSE(is_expensive(RollBack{.target = "many/1", .to = then}));
 }
 
-TEST(Weight, CountsTheNamesOfACertificateThatEachWaitKeeps) {
+TEST(Cost, CountsTheNamesOfACertificateThatEachWaitKeeps) {
     CoreCluster cluster(1);
     const auto& state = cluster.core(cluster.leader()).machine();
     const statemachine::AcquireLocks both{.locks = {{"a"}, {"b"}}, .wait = 1'000};
     const statemachine::Caller caller{.by = statemachine::Caller::By::certificate,
                                       .names = std::vector(16, std::string(256, 'n'))};
 
-    EXPECT_EQ(weight_of(both, state), 0U);
-    EXPECT_EQ(weight_of(both, state, caller), 2U * 16 * 256);
+    EXPECT_EQ(cost_of(both, state), 0U);
+    EXPECT_EQ(cost_of(both, state, caller), 2U * 16 * 256);
 }
 
 }  // namespace

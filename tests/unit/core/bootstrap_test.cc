@@ -10,19 +10,19 @@ constexpr statemachine::Revision a_base = 6'000'000'000'000;
 
 proto::BootstrapBase wish_for(statemachine::Revision base) { return {.base = base}; }
 
-TEST(Founding, BeginsAHundredThousandSlotsHigherEachSecond) {
+TEST(Bootstrap, BeginsAHundredThousandSlotsHigherEachSecond) {
     EXPECT_EQ(base_at(founding_day + 1'000, 1) - base_at(founding_day, 2), 100'000U);
 }
 
-TEST(Founding, BeginsByChanceWhereTheClockIsNotSet) {
+TEST(Bootstrap, BeginsByChanceWhereTheClockIsNotSet) {
     for (const statemachine::TimeMs wall : {-1L, 5'000L, INT64_MAX}) {
         EXPECT_NE(base_at(wall, 1), base_at(wall, 2));
         EXPECT_LT(base_at(wall, UINT64_MAX), base_at(founding_day, 0));
     }
 }
 
-TEST(Founding, IsDecidedByTheFirstMemberOnceAllHaveWished) {
-    Founding first({1}, 3, a_base + 9'000);
+TEST(Bootstrap, IsDecidedByTheFirstMemberOnceAllHaveWished) {
+    Bootstrap first({1}, 3, a_base + 9'000);
     first.on_base({2}, wish_for(a_base));
     first.on_base({4}, wish_for(a_base));
     EXPECT_EQ(first.base(), std::nullopt);
@@ -32,10 +32,10 @@ TEST(Founding, IsDecidedByTheFirstMemberOnceAllHaveWished) {
     EXPECT_EQ(first.base(), a_base + 1'000);
 }
 
-TEST(Founding, IsToldToTheOthers) {
+TEST(Bootstrap, IsToldToTheOthers) {
     const auto begun =
         begun_at({{}, 8, {{.id = 1, .name = "n1"}, {.id = 2, .name = "n2"}}}, a_base);
-    Founding second({2}, 2, a_base + 5'000);
+    Bootstrap second({2}, 2, a_base + 5'000);
     second.on_base({1}, wish_for(a_base));
     second.on_report({.applied = a_base});
     EXPECT_EQ(second.base(), std::nullopt) << "from slot 1 it could choose below the base";
@@ -46,9 +46,9 @@ TEST(Founding, IsToldToTheOthers) {
     begun.check_invariants();
 }
 
-TEST(Founding, BeginsWithNothingBesideAMemberThatDoesNotWait) {
+TEST(Bootstrap, BeginsWithNothingBesideAMemberThatDoesNotWait) {
     for (const statemachine::Revision applied : {0UL, 1'000UL, a_base + 1}) {
-        Founding first({1}, 3, a_base);
+        Bootstrap first({1}, 3, a_base);
 
         first.on_report({.applied = applied});
 

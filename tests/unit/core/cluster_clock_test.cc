@@ -15,8 +15,8 @@ protected:
 
     // Of member 1, whose clock shows `own` from its start on. The log is an hour old.
     TimeMs agreed(std::size_t size, TimeMs own, const std::vector<TimeMs>& others) {
-        ClockBook book({1}, {}, own);
-        for (std::uint16_t id = 2; const TimeMs clock : others) book.note({id++}, clock);
+        ClusterClock book({1}, {}, own);
+        for (std::uint16_t id = 2; const TimeMs clock : others) book.record({id++}, clock);
         book.tick({}, own, std::span(voters).first(size), right - 3'600'000);
         return book.is_agreed() ? book.time() : 0;
     }
@@ -48,7 +48,7 @@ TEST_F(Clocks, FollowAMajorityHoweverFarItIsFromTheLog) {
 TEST_F(Clocks, AgreeOnNothingWithoutAMajority) { EXPECT_EQ(agreed(5, right, {right}), 0); }
 
 TEST_F(Clocks, TakeAnUnconfirmedJumpOnlyTowardsTheLog) {
-    ClockBook book({1}, {}, right + years);
+    ClusterClock book({1}, {}, right + years);
     book.tick({10}, right, voters, right - 5);
     EXPECT_EQ(book.time(), right);
     book.tick({30}, right + years, voters, right - 5);
@@ -57,11 +57,11 @@ TEST_F(Clocks, TakeAnUnconfirmedJumpOnlyTowardsTheLog) {
 
 TEST_F(Clocks, CountNoVoterThatHasLongBeenSilent) {
     const auto three = std::span(voters).first(3);
-    ClockBook book({1}, {}, right);
-    book.note({2}, right);
-    book.note({3}, right + years);
+    ClusterClock book({1}, {}, right);
+    book.record({2}, right);
+    book.record({3}, right + years);
     book.tick({}, right, three, right);
-    book.note({2}, right + years);
+    book.record({2}, right + years);
     book.tick({6'000}, right + 6'000, three, right);
     EXPECT_EQ(book.time(), right + 6'000);
 }
@@ -69,9 +69,9 @@ TEST_F(Clocks, CountNoVoterThatHasLongBeenSilent) {
 TEST_F(Clocks, LetTheLogDecideOnceANewcomerHasOne) {
     const auto three = std::span(voters).first(3);
     for (const TimeMs own : {right, right - years}) {
-        ClockBook book({4}, {}, own);
-        book.note({1}, right);
-        book.note({2}, right - years);
+        ClusterClock book({4}, {}, own);
+        book.record({1}, right);
+        book.record({2}, right - years);
         book.tick({}, own, three, 0);
         EXPECT_EQ(book.time(), own);
         book.tick({}, own, three, right - 5);
@@ -80,8 +80,8 @@ TEST_F(Clocks, LetTheLogDecideOnceANewcomerHasOne) {
 }
 
 TEST_F(Clocks, DoNotAddAPauseToWhatWasToldDuringIt) {
-    ClockBook book({1}, {}, right);
-    for (const paxos::MemberId other : {voters[1], voters[2]}) book.note(other, right + 60'000);
+    ClusterClock book({1}, {}, right);
+    for (const paxos::MemberId other : {voters[1], voters[2]}) book.record(other, right + 60'000);
     book.tick({60'000}, right + 60'000, std::span(voters).first(3), right);
     EXPECT_EQ(book.time(), right + 60'000);
 }
@@ -89,12 +89,12 @@ TEST_F(Clocks, DoNotAddAPauseToWhatWasToldDuringIt) {
 TEST_F(Clocks, ChooseAnewWhenAMemberThatWasAwayHasCaughtUp) {
     const auto three = std::span(voters).first(3);
     const TimeMs stopped = right - years;
-    ClockBook book({1}, {}, stopped);
-    book.note({2}, right);
+    ClusterClock book({1}, {}, stopped);
+    book.record({2}, right);
     book.tick({}, stopped, three, stopped);
     ASSERT_EQ(book.time(), stopped);
 
-    ClockBook before_a_tick = book;
+    ClusterClock before_a_tick = book;
     before_a_tick.follow(right - 5);
     book.tick({}, stopped, three, right - 5);
 
@@ -105,9 +105,9 @@ TEST_F(Clocks, ChooseAnewWhenAMemberThatWasAwayHasCaughtUp) {
 TEST_F(Clocks, ForgetAJumpThatDatedNothing) {
     const auto three = std::span(voters).first(3);
     for (const TimeMs at_start : {right, right + years}) {
-        ClockBook book({1}, {}, at_start);
+        ClusterClock book({1}, {}, at_start);
         for (const TimeMs both : {at_start, right + years}) {
-            book.note({2}, both);
+            book.record({2}, both);
             book.tick({}, both, three, right);
             ASSERT_EQ(book.time(), both);
         }
@@ -119,12 +119,12 @@ TEST_F(Clocks, ForgetAJumpThatDatedNothing) {
 TEST_F(Clocks, KeepTheirChoiceWhileTheLogIsQuiet) {
     const auto three = std::span(voters).first(3);
     const TimeMs stopped = right - years;
-    ClockBook book({1}, {}, stopped);
+    ClusterClock book({1}, {}, stopped);
     for (const paxos::MemberId other : {voters[1], voters[2]}) {
-        book.note(other, right);
+        book.record(other, right);
         book.tick({}, stopped, three, stopped);
     }
-    book.note({2}, right + 6'000);
+    book.record({2}, right + 6'000);
     book.tick({6'000}, stopped, three, stopped);
     EXPECT_EQ(book.time(), right + 6'000);
 }

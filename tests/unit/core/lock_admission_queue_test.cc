@@ -43,7 +43,7 @@ protected:
     }
     std::uint64_t position(std::size_t who) { return core.machine().position("a", sessions[who]); }
 
-    CoreCluster cluster{1, {}, {.lock_line = {.under_way = 1, .waiting = 2}}};
+    CoreCluster cluster{1, {}, {.lock_admission = {.under_way = 1, .waiting = 2}}};
     Core& core = cluster.core(1);
     std::vector<statemachine::SessionId> sessions{};
     std::shared_ptr<int> client = std::make_shared<int>();
@@ -140,8 +140,8 @@ TEST_F(CrowdedLock, RefusesWaitsBeyondTheLineButNoRelease) {
     EXPECT_TRUE(cluster.outcome<statemachine::LeftQueue>(cluster.submitted.at(left)));
 }
 
-TEST(DefaultLockLine, HoldsTenThousandClientsThatAskForOneLockAtOnce) {
-    LockLine line({});
+TEST(DefaultLockAdmissionQueue, HoldsTenThousandClientsThatAskForOneLockAtOnce) {
+    LockAdmissionQueue line({});
 
     for (std::uint64_t ticket = 1; ticket <= 10'000; ++ticket) {
         const statemachine::AcquireLock acquire{.name = "a", .wait = 9'000, .ttl = 15'000};
@@ -215,35 +215,36 @@ statemachine::Command wait_for(const std::string& lock, statemachine::SessionId 
 }
 
 // A line that lets one command go at a time, and one is under way. The state is empty.
-class BusyLine : public testing::Test {
+class BusyLockQueue : public testing::Test {
 protected:
-    BusyLine() {
+    BusyLockQueue() {
         for (std::uint64_t i = 0; i < 64; ++i) {
             line.pass_by(100 + i, wait_for("a", 100 + i));
             line.pass_by(200 + i, wait_for("b", 100 + i));
         }
         hold(99, wait_for("a", 99));
-        line.let_go({});
+        line.admit_next({});
     }
 
-    void hold(std::uint64_t ticket, statemachine::Command command, std::uint64_t weight = 1) {
+    void hold(std::uint64_t ticket, statemachine::Command command, std::uint64_t cost = 1) {
         auto lines = line.lines_for(command, state);
         ASSERT_FALSE(lines.empty());
-        line.hold(std::move(lines), weight,
+        line.hold(std::move(lines), cost,
                   {ticket, {.command = std::move(command), .timeout = 10s}});
     }
     std::vector<std::uint64_t> all_in_turn() {
         std::vector<std::uint64_t> tickets;
         line.on_done(99);
-        while (const auto next = line.let_go({})) line.on_done(tickets.emplace_back(next->ticket));
+        while (const auto next = line.admit_next({}))
+            line.on_done(tickets.emplace_back(next->ticket));
         return tickets;
     }
 
     statemachine::Machine state{{}, 1, {{.id = 1, .name = "n1", .peer_address = "h:1"}}};
-    LockLine line{{.under_way = 1}};
+    LockAdmissionQueue line{{.under_way = 1}};
 };
 
-TEST_F(BusyLine, LetsAnAcquireOfSeveralLocksOvertakeInNone) {
+TEST_F(BusyLockQueue, LetsAnAcquireOfSeveralLocksOvertakeInNone) {
     for (std::uint64_t ticket = 1; ticket <= 3; ++ticket) hold(ticket, wait_for("b", ticket));
     hold(4, statemachine::AcquireLocks{
                 .session = 4, .locks = {{.name = "a"}, {.name = "b"}}, .wait = 1});
@@ -252,7 +253,7 @@ TEST_F(BusyLine, LetsAnAcquireOfSeveralLocksOvertakeInNone) {
     EXPECT_THAT(all_in_turn(), testing::ElementsAre(1, 2, 3, 4, 5));
 }
 
-TEST_F(BusyLine, KeepsTheOrderOfASessionThatGotItsPlaceMeanwhile) {
+TEST_F(BusyLockQueue, KeepsTheOrderOfASessionThatGotItsPlaceMeanwhile) {
     for (std::uint64_t ticket = 7; ticket <= 8; ++ticket) hold(ticket, wait_for("a", ticket));
     hold(1, wait_for("a", 1));
     state.apply(1, {.request = {1, 1, 1}, .command = statemachine::OpenSession{.ttl = 9'000}});
@@ -263,13 +264,13 @@ TEST_F(BusyLine, KeepsTheOrderOfASessionThatGotItsPlaceMeanwhile) {
     EXPECT_THAT(all_in_turn(), testing::ElementsAre(7, 8, 1, 2));
 }
 
-TEST_F(BusyLine, LetsAReleaseGoWhenItsWaitIsOverWhateverOtherLinesHold) {
+TEST_F(BusyLockQueue, LetsAReleaseGoWhenItsWaitIsOverWhateverOtherLinesHold) {
     hold(1, wait_for("a", 1));
     hold(2, statemachine::ReleaseLock{.name = "a", .session = 1}, 0);
     line.hold({{"b"}}, 1, {3, {.command = wait_for("b", 3), .timeout = 1h}});
 
     EXPECT_THAT(line.expire({5'000}, false), testing::ElementsAre(1));
-    EXPECT_EQ(line.let_go({5'000}).value_or(Sluice::Held{}).ticket, 2U);
+    EXPECT_EQ(line.admit_next({5'000}).value_or(AdmissionQueue::Held{}).ticket, 2U);
 }
 
 }  // namespace

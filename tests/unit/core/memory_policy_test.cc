@@ -4,7 +4,7 @@
 
 #include "tests/support/alarms.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 namespace {
 
 using Pressure = MemoryPolicy::Pressure;
@@ -185,4 +185,4 @@ TEST(MemoryEstimate, CountsTheOverheadOfEachKindOfRow) {
 }
 
 }  // namespace
-}  // namespace gavel::daemon
+}  // namespace gavel::core
