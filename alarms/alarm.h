@@ -63,12 +63,12 @@ enum class AlarmSeverity : std::uint8_t { info, warning, critical };
 using AlarmValue = std::variant<std::uint64_t, std::string>;
 using AlarmValues = std::map<std::string, AlarmValue, std::less<>>;
 
-// A lasting condition that needs an operator's attention. Code acts only on these fields. Text is
-// rendered where an alarm leaves the program.
+// Describes a lasting condition that needs an operator's attention. Code acts only on these fields.
+// Text is rendered where an alarm leaves the program.
 struct Alarm {
     AlarmCode code = AlarmCode::unknown;
     AlarmSeverity severity = AlarmSeverity::warning;
-    std::uint16_t member = 0;  // The other member that the alarm is about, or 0.
+    std::uint16_t member = 0;  // This is the other member that the alarm is about, or 0.
     AlarmValues values{};
 
     bool operator==(const Alarm&) const = default;

@@ -10,15 +10,15 @@
 
 namespace gavel {
 
-// What an alarm is about: the whole cluster, the member that raises it, or another member.
+// An alarm is about the whole cluster, the member that raises it, or another member.
 enum class AlarmScope : std::uint8_t { cluster, self, peer };
 
 struct AlarmDefinition {
     AlarmCode code;
-    std::string_view name;  // Part of the API, so it never changes.
+    std::string_view name;  // The name is part of the API, so it never changes.
     AlarmScope scope;
     AlarmSeverity severity;    // Usage alarms turn critical close to their limit.
-    std::string_view message;  // A template; see fill_alarm_template().
+    std::string_view message;  // This is a template for fill_alarm_template().
     std::string_view advice;
 };
 

@@ -6,7 +6,8 @@
 
 namespace gavel {
 
-// An empty vector takes the other one whole, and no element moves.
+// Moves the elements of `more` to the end of `to`. If `to` is empty, it takes over the whole
+// buffer.
 template <class T>
 void append_all(std::vector<T>& to, std::vector<T>&& more) {
     if (more.empty()) return;

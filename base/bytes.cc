@@ -12,17 +12,17 @@ namespace gavel {
 Bytes::Bytes(std::string_view bytes) {
     if (bytes.empty()) return;
     invariant(bytes.size() <= std::numeric_limits<std::uint32_t>::max(), "bytes are below 4 GiB");
-    auto* room = static_cast<char*>(::operator new(sizeof(Head) + bytes.size()));
-    std::memcpy(room + sizeof(Head), bytes.data(), bytes.size());
-    head_ = new (room) Head{1, static_cast<std::uint32_t>(bytes.size())};
+    auto* memory = static_cast<char*>(::operator new(sizeof(Head) + bytes.size()));
+    std::memcpy(memory + sizeof(Head), bytes.data(), bytes.size());
+    head_ = new (memory) Head{1, static_cast<std::uint32_t>(bytes.size())};
 }
 
 Bytes Bytes::common(std::string_view text) {
     if (text.empty()) return {};
-    thread_local std::array<Bytes, 16> latest;
-    Bytes& like = latest[(text.size() + static_cast<unsigned char>(text.back())) % latest.size()];
-    if (like.view() != text) like = Bytes(text);
-    return like;
+    thread_local std::array<Bytes, 16> cache;
+    Bytes& cached = cache[(text.size() + static_cast<unsigned char>(text.back())) % cache.size()];
+    if (cached.view() != text) cached = Bytes(text);
+    return cached;
 }
 
 void Bytes::let_go(Head* head) noexcept {

@@ -4,16 +4,17 @@
 #include <cstddef>
 #include <string_view>
 
-// Lets the compiler find the places that a new field, enumerator or alternative has yet to reach.
+// These checks make the compiler point to the code that does not yet handle a new field, enumerator
+// or alternative.
 namespace gavel {
 
-namespace complete_detail {
+namespace exhaustive_detail {
 
 struct AnyField {
     template <class T>
     operator T() const {
         __builtin_unreachable();
-    }  // Only its type is ever asked for.
+    }  // The operator is never called; only its type is used.
 };
 
 template <class Struct, class... Fields>
@@ -38,20 +39,21 @@ constexpr bool is_enumerator() {
     return first != '(' && (first < '0' || first > '9');
 }
 
-}  // namespace complete_detail
+}  // namespace exhaustive_detail
 
-// How many fields a plain struct has. A function that hashes, encodes, decodes or shows a struct
+// Counts the fields of a plain struct. A function that hashes, encodes, decodes or prints a struct
 // begins with `static_assert(fields_of<Holder> == 7)`. When that fails, handle the new field in the
 // function, then raise the number.
 template <class Struct>
-inline constexpr std::size_t fields_of = complete_detail::count_fields<Struct>();
+inline constexpr std::size_t fields_of = exhaustive_detail::count_fields<Struct>();
 
-// Whether no enumerator follows this one.
+// Is true if no enumerator follows this one.
 template <auto value>
 inline constexpr bool is_last_enumerator =
-    !complete_detail::is_enumerator<static_cast<decltype(value)>(static_cast<int>(value) + 1)>();
+    !exhaustive_detail::is_enumerator<static_cast<decltype(value)>(static_cast<int>(value) + 1)>();
 
-// A visitor lists the alternatives that it treats alike. A catch-all would take a new one unseen.
+// Lets a visitor list the alternatives that it treats alike. A catch-all overload would silently
+// accept a new one.
 template <class T, class... Alternatives>
 concept OneOf = (std::same_as<T, Alternatives> || ...);
 

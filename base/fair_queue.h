@@ -9,13 +9,14 @@
 
 namespace gavel {
 
-// Items of about one weight, within a factor of two, share a lane and keep their order. All lanes
-// get an equal share of weight, so a light item overtakes heavy ones and no crowd starves another
-// lane (Golestani, "A self-clocked fair queueing scheme for broadband applications", 1994).
+// A queue that shares its throughput equally among size classes. Items whose weights are within a
+// factor of two share a lane and keep their order. Each lane gets an equal share of weight, so a
+// light item overtakes heavy ones and no lane starves (Golestani, "A self-clocked fair queueing
+// scheme for broadband applications", 1994). It is not thread-safe.
 template <class Item>
 class FairQueue {
 public:
-    struct Weighed {
+    struct WeightedItem {
         std::uint64_t weight{};
         Item item{};
     };
@@ -29,40 +30,41 @@ public:
         ++size_;
     }
 
-    // These three need an item.
-    const Weighed& first() const { return next_of(lanes_).items.front(); }
-    Weighed take_first() {
+    // The queue must not be empty for these three.
+    const WeightedItem& first() const { return next_of(lanes_).items.front(); }
+    WeightedItem take_first() {
         Lane& lane = next_of(lanes_);
         lane.start = lane.due();
         clock_ = std::max(clock_, lane.start);
-        Weighed taken = std::move(lane.items.front());
+        WeightedItem taken = std::move(lane.items.front());
         lane.items.pop_front();
-        forget(lane, taken.weight);
+        subtract(lane, taken.weight);
         return taken;
     }
-    // The newest item of the lane that has most.
-    Weighed take_last() {
-        const auto load = [](const auto& one) {
-            return std::pair(one.second.weight, one.second.items.size());
+    // Removes the newest item of the heaviest lane.
+    WeightedItem take_last() {
+        const auto load = [](const auto& entry) {
+            return std::pair(entry.second.weight, entry.second.items.size());
         };
         Lane& lane = std::ranges::max_element(lanes_, {}, load)->second;
-        Weighed taken = std::move(lane.items.back());
+        WeightedItem taken = std::move(lane.items.back());
         lane.items.pop_back();
-        forget(lane, taken.weight);
+        subtract(lane, taken.weight);
         return taken;
     }
 
-    // An item that was taken with that weight has cost so much: its lane waits for the difference.
+    // Reports the actual cost of an item that was taken with this weight. Its lane is delayed by
+    // the excess.
     void charge(std::uint64_t weight, std::uint64_t cost) {
         if (cost > weight) lane_of(weight).start += cost - weight;
     }
 
-    template <class Goes>
-    void erase_if(Goes goes) {
-        for (auto& one : lanes_) {
-            std::erase_if(one.second.items, [&](const Weighed& each) {
-                if (!goes(each.item)) return false;
-                forget(one.second, each.weight);
+    template <class Predicate>
+    void erase_if(Predicate matches) {
+        for (auto& entry : lanes_) {
+            std::erase_if(entry.second.items, [&](const WeightedItem& queued) {
+                if (!matches(queued.item)) return false;
+                subtract(entry.second, queued.weight);
                 return true;
             });
         }
@@ -73,9 +75,9 @@ public:
 
 private:
     struct Lane {
-        std::deque<Weighed> items{};
+        std::deque<WeightedItem> items{};
         std::uint64_t weight{};
-        std::uint64_t start{};  // Of its first item, by the clock.
+        std::uint64_t start{};  // The first item starts at this virtual time.
 
         std::uint64_t due() const {
             return items.empty() ? UINT64_MAX : start + items.front().weight;
@@ -84,10 +86,10 @@ private:
 
     template <class Lanes>
     static auto& next_of(Lanes& lanes) {
-        const auto due = [](const auto& one) { return one.second.due(); };
+        const auto due = [](const auto& entry) { return entry.second.due(); };
         return std::ranges::min_element(lanes, {}, due)->second;
     }
-    void forget(Lane& lane, std::uint64_t weight) {
+    void subtract(Lane& lane, std::uint64_t weight) {
         lane.weight -= weight;
         weight_ -= weight;
         --size_;
@@ -97,7 +99,7 @@ private:
         return lanes_[static_cast<std::uint64_t>(std::bit_width(weight))];
     }
 
-    std::map<std::uint64_t, Lane> lanes_;  // By the number of bits in a weight.
+    std::map<std::uint64_t, Lane> lanes_;  // The key is the bit width of the lane's weights.
     std::uint64_t clock_ = 0;
     std::uint64_t weight_ = 0;
     std::uint64_t size_ = 0;

@@ -2,9 +2,9 @@
 
 namespace gavel {
 
-// Empties a string or a vector, and frees its memory. `= {}` and clear() would keep that.
+// Empties a string or a vector and frees its memory, which `= {}` and clear() would keep.
 template <class Container>
-void let_go_of(Container& container) {
+void free_memory(Container& container) {
     Container().swap(container);
 }
 

@@ -27,7 +27,7 @@ std::optional<std::uint64_t> parse_hex(std::string_view text) {
 }
 
 bool is_lower_hex(std::string_view text) {
-    // Secrets pass here, so the time does not depend on the digits.
+    // Secrets pass through here, so the running time must not depend on the digits.
     unsigned others = 0;
     for (const char each : text) {
         const auto c = static_cast<unsigned char>(each);

@@ -6,7 +6,7 @@
 
 namespace gavel {
 
-// The bytes need not be those of one object, so their addresses are numbers here.
+// The range may extend beyond one object, so this takes an integer instead of a pointer.
 [[gnu::always_inline]] inline void prefetch_addresses(std::uintptr_t first, std::size_t bytes) {
     constexpr std::size_t line_bytes = 64;
     // NOLINTBEGIN(performance-no-int-to-ptr)
@@ -16,12 +16,12 @@ namespace gavel {
     // NOLINTEND(performance-no-int-to-ptr)
 }
 
-// Has the processor fetch those bytes while it goes on. It reads nothing, so `first` may be null.
+// Asks the processor to load these bytes into its cache. Nothing is read, so `first` may be null.
 [[gnu::always_inline]] inline void prefetch(const void* first, std::size_t bytes) {
     if (first != nullptr) prefetch_addresses(reinterpret_cast<std::uintptr_t>(first), bytes);
 }
 
-// The same for an object of std::make_shared, with the counts of its owners before it.
+// Prefetches an object from std::make_shared, including the reference counts that precede it.
 template <class T>
 [[gnu::always_inline]] inline void prefetch_shared(const std::shared_ptr<T>& object) {
     constexpr std::size_t counts_bytes = 16;

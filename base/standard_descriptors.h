@@ -7,10 +7,10 @@
 
 namespace gavel {
 
-// Takes the numbers of standard input, output and error where whoever started this process closed
-// them. The files that it opens first would have them, and what is said would be written there.
-// They are as good as closed all the same: they cannot be used in the direction that they are for.
-inline void take_standard_descriptors() {
+// Opens /dev/null for standard input, output and error if the parent process closed them. Otherwise
+// the first files that this process opens would get those descriptors, and its output would be
+// written into them. Each is opened in the wrong direction, so using it still fails.
+inline void reserve_standard_descriptors() {
     for (const int number : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
         if (::fcntl(number, F_GETFD) >= 0) continue;
         ::open("/dev/null", number == STDIN_FILENO ? O_WRONLY : O_RDONLY);

@@ -9,10 +9,10 @@
 
 namespace gavel {
 
-// A number as text, without an allocation.
-class Numeral {
+// Formats a number without allocating.
+class DecimalText {
 public:
-    explicit Numeral(std::uint64_t number)
+    explicit DecimalText(std::uint64_t number)
         : size_(static_cast<std::size_t>(
               std::to_chars(digits_.data(), digits_.data() + digits_.size(), number).ptr -
               digits_.data())) {}
@@ -24,10 +24,10 @@ private:
     std::size_t size_;
 };
 
-// Makes room once, and copies literals without a call: every answer has some forty pieces. None may
-// lie in `onto`.
+// Appends all pieces with one resize, and inlines the copying of literals, because a response has
+// about forty pieces. No piece may point into `onto`.
 template <class... Pieces>
-[[gnu::always_inline]] inline void append_joined(std::string& onto, const Pieces&... pieces) {
+[[gnu::always_inline]] inline void str_append(std::string& onto, const Pieces&... pieces) {
     [&onto](auto... views) __attribute__((always_inline)) {
         const std::size_t before = onto.size();
         onto.resize(before + (views.size() + ...));

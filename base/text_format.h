@@ -6,10 +6,10 @@
 
 namespace gavel {
 
-// At most `columns` characters of UTF-8, the last one an ellipsis if something was cut.
+// Truncates UTF-8 text to `columns` characters. If it was longer, the last one is an ellipsis.
 std::string shorten(std::string_view text, std::size_t columns);
 
-// "1.5 MiB"
+// Formats a size for people, such as "1.5 MiB".
 std::string size_text(std::uint64_t bytes);
 
 }  // namespace gavel

@@ -4,7 +4,7 @@
 
 namespace gavel {
 
-// As `top -H` and `perf` show the calling thread. The system keeps 15 bytes.
-inline void name_thread(const char* name) { ::prctl(PR_SET_NAME, name); }
+// Sets the name that `top -H` and `perf` show for the calling thread. Linux keeps 15 bytes of it.
+inline void set_thread_name(const char* name) { ::prctl(PR_SET_NAME, name); }
 
 }  // namespace gavel

@@ -5,10 +5,11 @@
 namespace gavel {
 namespace {
 
-constexpr std::string_view form = "xx-xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx-xxxxxxxxxxxxxxxx-xx";
+constexpr std::string_view traceparent_format =
+    "xx-xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx-xxxxxxxxxxxxxxxx-xx";
 constexpr std::string_view lower_hex = "0123456789abcdef";
 
-bool fits_form(char given, char wanted) {
+bool matches_format(char given, char wanted) {
     return wanted == 'x' ? lower_hex.find(given) != std::string_view::npos : given == wanted;
 }
 
@@ -17,10 +18,11 @@ bool is_zero(std::string_view id) { return id.find_first_not_of('0') == std::str
 }  // namespace
 
 std::optional<Traceparent> parse_traceparent(std::string_view text) {
-    const std::string_view known = text.substr(0, form.size());
-    if (!std::ranges::equal(known, form, fits_form) || known.starts_with("ff")) return std::nullopt;
+    const std::string_view known = text.substr(0, traceparent_format.size());
+    if (!std::ranges::equal(known, traceparent_format, matches_format) || known.starts_with("ff"))
+        return std::nullopt;
     // Only a later version may have more fields.
-    const std::string_view rest = text.substr(form.size());
+    const std::string_view rest = text.substr(traceparent_format.size());
     const bool is_visible = std::ranges::all_of(rest, [](char c) { return c > ' ' && c <= '~'; });
     if (!rest.empty() && (known.starts_with("00") || !rest.starts_with('-') || !is_visible))
         return std::nullopt;

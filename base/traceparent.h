@@ -5,14 +5,15 @@
 
 namespace gavel {
 
-// The field `traceparent` (W3C Trace Context, section 3.2). It points into the text.
+// Holds a `traceparent` header (W3C Trace Context, section 3.2). Its views point into the parsed
+// text.
 struct Traceparent {
     std::string_view trace_id{};
     std::string_view parent_id{};
     bool is_sampled{};
 };
 
-// None: the text is not valid, and is to be ignored.
+// Returns nothing for an invalid header, which the caller must ignore.
 std::optional<Traceparent> parse_traceparent(std::string_view text);
 
 }  // namespace gavel

@@ -6,22 +6,22 @@
 
 namespace gavel {
 
-// The length in bytes of the character that `text` begins with (RFC 3629, section 4). 0: the text
-// is empty, or its first bytes are no UTF-8.
+// Returns the length in bytes of the first character (RFC 3629, section 4), or 0 if the text is
+// empty or does not begin with valid UTF-8.
 std::size_t utf8_length(std::string_view text);
 bool valid_utf8(std::string_view text);
 
-// Whether a text may be cut before this byte.
+// Returns whether a text may be cut before this byte.
 inline bool starts_character(char byte) {
     return (static_cast<unsigned char>(byte) & 0xC0U) != 0x80U;
 }
 std::size_t count_characters(std::string_view text);
 
-// Whether `text` begins with a character of C0, DEL or C1: those can drive a terminal or forge a
-// line.
+// Returns whether `text` begins with a C0, DEL or C1 control character. These can control a
+// terminal or forge a log line.
 bool begins_with_control(std::string_view text);
 
-// Decodes the character at `at` of valid UTF-8, and moves `at` behind it.
+// Decodes the character at `at` in valid UTF-8, and advances `at` past it.
 inline char32_t next_code_point(std::string_view text, std::size_t& at) {
     const auto first = static_cast<unsigned char>(text[at++]);
     if (first < 0x80) return first;

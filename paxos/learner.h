@@ -42,7 +42,6 @@ public:
     Slot heard_of() const { return heard_of_; }
     void hear_of(Slot slot) { heard_of_ = std::max(heard_of_, slot); }
     bool is_behind() const { return heard_of_ > prefix_; }
-    const std::map<Slot, Value>& above_prefix() const { return above_; }
 
 private:
     // Hands the value out if it is the next one, and else keeps it.

@@ -6,8 +6,9 @@
 
 namespace gavel::paxos {
 
-// What an operator may choose of the protocol, with the defaults. The struct travels whole from the
-// command line to the Replica. Members of one cluster may differ in it.
+// Holds the protocol settings that an operator can choose, with their defaults. The struct is
+// passed unchanged from the command line to the Replica. Members of one cluster may use different
+// values.
 struct Options {
     std::uint64_t heartbeat_ms = 100;
     std::uint64_t election_timeout_ms = 500;

@@ -208,7 +208,7 @@ Effects Replica::on(const Transfer& transfer) {
 }
 
 Effects Replica::on(const Committed& committed) {
-    disk_speed_.on_commit(committed.took_ms);
+    slow_disk_.on_commit(committed.took_ms);
     return {};
 }
 
@@ -224,7 +224,7 @@ Effects Replica::on(const TimePassed& time) {
         if (caught_up || waited) {
             append(effects, stand());
         } else if (!learns_first_until_ && config_.elections &&
-                   elector_.due(now_, disk_speed_.grace_ms())) {
+                   elector_.due(now_, slow_disk_.grace_ms())) {
             append(effects, canvass());
         } else if (canvass_ && now_ - canvassed_at_ >= elector_.ask_again_ms()) {
             append(effects, ask_in_canvass());  // A cut may have healed since.
@@ -265,7 +265,7 @@ Effects Replica::on_message(MemberId from, const Accept& accept) {
     Effects effects = acceptor_.on_accept(from, accept);
     const bool votes = !effects.once_durable.empty();
     if (from == config_.self && votes && !own_vote_) own_vote_ = {accept.slot, now_};
-    if (from == config_.self) disk_speed_.on_proposed(accept.slot, now_);
+    if (from == config_.self) slow_disk_.on_proposed(accept.slot, now_);
     tell_learners(from, accept, effects);
     // The others' votes may have overtaken what they are for.
     append(effects, learn_by_votes(accept.slot));
@@ -372,9 +372,9 @@ Effects Replica::on_message(MemberId from, const Notice& notice) {
 Effects Replica::on_message(MemberId from, const Accepted& accepted) {
     if (from == config_.self) on_own_vote(accepted);
     if (proposer_.phase() != Proposer::Phase::idle && accepted.ballot == proposer_.ballot()) {
-        if (from != config_.self && disk_speed_.is_timed_by(accepted.slot) &&
+        if (from != config_.self && slow_disk_.is_timed_by(accepted.slot) &&
             governing().has_voter(from))
-            disk_speed_.on_timed_vote(now_);
+            slow_disk_.on_timed_vote(now_);
         auto chosen = proposer_.on_accepted(from, accepted);
         return chosen ? learned(chosen->slot, chosen->value) : Effects{};
     }

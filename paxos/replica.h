@@ -8,7 +8,6 @@
 #include <variant>
 
 #include "paxos/acceptor.h"
-#include "paxos/disk_speed.h"
 #include "paxos/effects.h"
 #include "paxos/elector.h"
 #include "paxos/learner.h"
@@ -17,6 +16,7 @@
 #include "paxos/options.h"
 #include "paxos/proposer.h"
 #include "paxos/reader.h"
+#include "paxos/slow_disk_timeouts.h"
 #include "paxos/tally.h"
 
 namespace gavel::paxos {
@@ -120,7 +120,7 @@ public:
     // What a peer last said it has executed, as a leader hears it.
     std::optional<Slot> executed_by(MemberId peer) const;
     std::uint64_t ballots_tried() const { return ballots_tried_; }
-    std::uint64_t disk_grace_ms() const { return disk_speed_.grace_of_leader_ms(now_); }
+    std::uint64_t disk_grace_ms() const { return slow_disk_.leader_grace_ms(now_); }
     std::size_t reads_waiting() const { return reader_.waiting(); }
     std::size_t open_slots() const { return proposer_.open_slots(); }
     const Proposer::Reached& reached() const { return proposer_.reached(); }
@@ -200,7 +200,7 @@ private:
     Proposer proposer_;
     Elector elector_;
     Reader reader_;
-    DiskSpeed disk_speed_{config_.protocol.election_timeout_ms};
+    SlowDiskTimeouts slow_disk_{config_.protocol.election_timeout_ms};
 
     Tick now_;
     MemberId leader_{};       // Believed; this member itself when it leads.

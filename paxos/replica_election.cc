@@ -31,7 +31,7 @@ void Replica::follow(MemberId leader, Ballot ballot) {
         reader_.reset();
     }
     elector_.on_leader_heard(now_);
-    disk_speed_.on_leader();
+    slow_disk_.on_leader();
 }
 
 // Who may not stand asks all the same: so it finds out what it missed, its own removal perhaps, and
@@ -108,7 +108,7 @@ Effects Replica::stand() {
     const Ballot ballot{.round = known.round + 1, .member = config_.self};
     highest_seen_ = ballot;
     ++ballots_tried_;
-    disk_speed_.on_new_ballot();
+    slow_disk_.on_new_ballot();
     leader_ = {};
     reader_.reset();
     contact_.clear();
@@ -156,7 +156,7 @@ Effects Replica::on_message(MemberId from, const Prepare& prepare) {
 Effects Replica::on_message(MemberId from, const Promise& promise) {
     Effects effects;
     const bool is_late = role() == Role::follower || promise.ballot < proposer_.ballot();
-    if (is_late && from != config_.self && !hears_leader()) disk_speed_.on_late_promise();
+    if (is_late && from != config_.self && !hears_leader()) slow_disk_.on_late_promise();
     hear_of(from, promise.chosen_prefix);
     for (const auto& [slot, report] : promise.reports) {
         if (const auto* chosen = std::get_if<KnownChosen>(&report)) {

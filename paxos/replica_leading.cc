@@ -14,7 +14,7 @@ Effects Replica::lead() {
         leader_ = config_.self;
         leader_ballot_ = proposer_.ballot();
         leading_since_ = now_;
-        disk_speed_.on_leader();
+        slow_disk_.on_leader();
         last_heartbeat_ = now_;
         notified_prefix_ = learner_.chosen_prefix();
         return heartbeat(reader_.round());
@@ -27,7 +27,8 @@ Effects Replica::lead() {
 // A leader or candidate that gets no further yields after that.
 std::uint64_t Replica::patience_ms() const {
     const std::uint64_t usual_ms = 4 * config_.protocol.election_timeout_ms;
-    return proposer_.leads() ? usual_ms + disk_grace_ms() : disk_speed_.stretched(usual_ms);
+    return proposer_.leads() ? usual_ms + disk_grace_ms()
+                             : slow_disk_.candidate_timeout_ms(usual_ms);
 }
 
 // Whoever was removed is told for a while how far all is chosen: one that does not know that it is

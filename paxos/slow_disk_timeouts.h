@@ -9,20 +9,21 @@
 
 namespace gavel::paxos {
 
-// How much longer a member waits for promises and votes because disks are slow. Without that time
-// the members would outbid one another for ever.
-class DiskSpeed {
+// Computes how much longer a member waits for promises and votes when disks are slow. Without that
+// time, candidates would keep pre-empting each other's ballots. Replica owns it.
+class SlowDiskTimeouts {
 public:
-    explicit DiskSpeed(std::uint64_t timeout_ms) : timeout_ms_(timeout_ms) {}
+    explicit SlowDiskTimeouts(std::uint64_t timeout_ms) : timeout_ms_(timeout_ms) {}
 
-    // One long commit is a stall that has ended, and says nothing of the next one.
+    // Uses the shorter of the last two commits. A single long one is a stall that has ended, and
+    // does not predict the next commit.
     void on_commit(std::uint64_t took_ms) {
         commit_ms_ = std::min({std::exchange(last_ms_, took_ms), took_ms, commit_ms_max});
     }
-    // For an election. The others' disks are probably like this member's.
+    // Returns the extra time for an election, assuming that the other disks resemble this member's.
     std::uint64_t grace_ms() const { return grace_for(commit_ms_); }
 
-    // One proposal at a time is timed, until the first vote of another member.
+    // Times one proposal at a time, until the first vote of another member arrives.
     void on_proposed(Slot slot, Tick now) {
         if (!timed_) timed_ = {slot, now};
     }
@@ -31,8 +32,9 @@ public:
         vote_ms_ = waited_ms(now);
         timed_.reset();
     }
-    // A leader on the only slow disk gets none, for another member would do better.
-    std::uint64_t grace_of_leader_ms(Tick now) const {
+    // A leader gets no extra time if only its own disk is slow, because another member would do
+    // better.
+    std::uint64_t leader_grace_ms(Tick now) const {
         return grace_for(std::min(commit_ms_, std::max(vote_ms_, waited_ms(now))));
     }
 
@@ -40,18 +42,21 @@ public:
         timed_.reset();
         may_double_ = true;
     }
-    // It came for a ballot that was given up. After a stall many come at once, and count as one.
+    // Handles a promise for a ballot that was already abandoned. After a stall many arrive at once,
+    // so they count only once for each ballot.
     void on_late_promise() {
         if (std::exchange(may_double_, false)) factor_ = std::min(2 * factor_, factor_max);
     }
     void on_leader() { factor_ = 1; }
-    // For a candidate, whose own disk may be the only quick one.
-    std::uint64_t stretched(std::uint64_t patience_ms) const {
-        return std::max(factor_ * patience_ms, patience_ms + grace_ms());
+    // Extends a candidate's timeout, even if its own disk is fast, because the other disks may be
+    // slow.
+    std::uint64_t candidate_timeout_ms(std::uint64_t usual_ms) const {
+        return std::max(factor_ * usual_ms, usual_ms + grace_ms());
     }
 
 private:
-    // The candidate's and then a voter's, each behind one that is under way.
+    // An election needs the candidate's commit and then a voter's. Each may wait for one that is
+    // already in progress.
     static constexpr std::uint64_t commits_in_an_election = 4;
     static constexpr std::uint64_t commit_ms_max = 10'000;
     static constexpr std::uint64_t factor_max = 16;

@@ -6,7 +6,7 @@
 #include <variant>
 #include <vector>
 
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "statemachine/access/rights.h"
 #include "statemachine/limits.h"
 
@@ -127,7 +127,7 @@ Identity take(schema::Identity& from, Check& check) {
             .revision = from.revision()};
 }
 
-// What a token and the change that adds it have in common.
+// Decodes the fields that AccessToken and AddToken have in common.
 template <class T, class M>
 T take_token(M& from, Check& check) {
     check.that(from.digest().size() == token_digest_bytes);

@@ -5,7 +5,8 @@
 #include "statemachine/access/changes.h"
 #include "statemachine/state.h"
 
-// For the codec's sources: what commands, rows and messages carry of access control.
+// These functions convert the access control parts of commands, rows and messages. Only the codecs
+// in proto/ use them.
 namespace gavel::proto {
 
 void put_access(const statemachine::Caller& from, schema::Caller& to);

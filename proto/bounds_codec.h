@@ -1,6 +1,6 @@
 #pragma once
 
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "statemachine/types.h"
 
 // For the codec's sources: a command and a row both carry a quota's bounds.

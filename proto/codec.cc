@@ -1,4 +1,4 @@
-// Takes a shortcut where there is one.
+// These functions use a shortcut where there is one, and the generated code otherwise.
 
 #include "proto/codec.h"
 
@@ -12,16 +12,16 @@
 namespace gavel::proto {
 namespace {
 
-std::string encode_either_way(const auto& value) {
+std::string encode_with_fallback(const auto& value) {
     auto bytes = encode_by_shortcut(value);
     return bytes ? *std::move(bytes) : encode_by_schema(value);
 }
 
 }  // namespace
 
-std::string encode(const statemachine::Entry& entry) { return encode_either_way(entry); }
-std::string encode(const PeerMessage& message) { return encode_either_way(message); }
-std::string encode(const statemachine::RowValue& value) { return encode_either_way(value); }
+std::string encode(const statemachine::Entry& entry) { return encode_with_fallback(entry); }
+std::string encode(const PeerMessage& message) { return encode_with_fallback(message); }
+std::string encode(const statemachine::RowValue& value) { return encode_with_fallback(value); }
 
 std::optional<std::string> encode_at(statemachine::FormatLevel level,
                                      const statemachine::Entry& entry) {

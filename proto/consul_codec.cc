@@ -1,6 +1,6 @@
 #include "proto/consul_codec.h"
 
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "statemachine/limits.h"
 
 namespace gavel::proto {

@@ -7,7 +7,8 @@
 #include "statemachine/commands.h"
 #include "statemachine/state.h"
 
-// For the codec's sources: what commands, outcomes and rows carry for Consul's API.
+// These functions convert the Consul parts of commands, outcomes and rows. Only the codecs in
+// proto/ use them.
 namespace gavel::proto {
 
 void put_consul(const statemachine::KeyMarks& from, schema::KeyMarks& to);
@@ -23,7 +24,7 @@ statemachine::ConsulTransact take_consul(schema::ConsulTransact& from, Check& ch
 statemachine::ConsulTransacted take_consul(schema::ConsulTransacted& from, Check& check);
 
 template <class M>
-std::optional<statemachine::ConsulTerms> take_terms(M& from, Check& check) {
+std::optional<statemachine::ConsulTerms> take_consul_terms(M& from, Check& check) {
     if (!from.has_consul()) return std::nullopt;
     return take_consul(check.known(*from.mutable_consul()), check);
 }

@@ -2,10 +2,11 @@
 #include <set>
 #include <utility>
 
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "base/invariant.h"
 #include "proto/access_codec.h"
 #include "proto/bounds_codec.h"
+#include "proto/codec.h"
 #include "proto/consul_codec.h"
 #include "proto/entry.pb.h"
 #include "proto/lock_details_codec.h"
@@ -348,7 +349,7 @@ OpenSession take(schema::OpenSession& from, Check& check) {
             .lock_delay = check.duration(from.lock_delay_ms()),
             .metadata = check.text(from.mutable_metadata(), metadata_bytes_max),
             .ends_with_locks = from.ends_with_locks(),
-            .consul = take_terms(from, check)};
+            .consul = take_consul_terms(from, check)};
 }
 
 EndSession take(schema::EndSession& from, Check&) {

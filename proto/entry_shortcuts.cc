@@ -4,7 +4,8 @@
 #include <limits>
 #include <variant>
 
-#include "base/complete.h"
+#include "base/exhaustive.h"
+#include "proto/codec.h"
 #include "proto/entry.pb.h"
 #include "proto/fields_in_order.h"
 #include "proto/shortcuts.h"

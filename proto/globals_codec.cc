@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "proto/codec.h"
 #include "proto/state.pb.h"
 #include "proto/wire.h"

@@ -4,7 +4,7 @@
 #include <charconv>
 #include <variant>
 
-#include "base/complete.h"
+#include "base/exhaustive.h"
 
 namespace gavel::proto {
 namespace {
@@ -13,11 +13,11 @@ using namespace statemachine;  // NOLINT(google-build-using-namespace)
 
 constexpr std::string_view levels_begin = " (levels ";
 
-// The counts stop the compiler at a new field, which needs its level here.
+// The field counts stop the build when a field is added, because it needs its level here.
 struct LevelOfCommand {
-    FormatLevel operator()(const RaiseLevel& rise) const {
+    FormatLevel operator()(const RaiseLevel& command) const {
         static_assert(fields_of<RaiseLevel> == 2);
-        return std::max<FormatLevel>(rise.level, 2);
+        return std::max<FormatLevel>(command.level, 2);
     }
     FormatLevel operator()(const SetSchema& command) const {
         static_assert(fields_of<SetSchema> == 4);
@@ -44,15 +44,15 @@ struct LevelOfCommand {
     FormatLevel operator()(const Acquire& command) const {
         static_assert(fields_of<AcquireLock> == 10 && fields_of<AcquireLocks> == 8);
         if (!command.session_name.empty() || command.lock_delay != 0) return sequence_level;
-        return command.leave_after != 0 ? courtesy_level : first_level;
+        return command.leave_after != 0 ? graceful_locks_level : first_level;
     }
     FormatLevel operator()(const ReleaseLock& command) const {
         static_assert(fields_of<ReleaseLock> == 7);
-        return command.asks_first ? courtesy_level : first_level;
+        return command.asks_first ? graceful_locks_level : first_level;
     }
     FormatLevel operator()(const LeaveQueue& command) const {
         static_assert(fields_of<LeaveQueue> == 4);
-        return command.member != 0 ? courtesy_level : first_level;
+        return command.member != 0 ? graceful_locks_level : first_level;
     }
     FormatLevel operator()(const OpenSession& command) const {
         static_assert(fields_of<OpenSession> == 6 && fields_of<ConsulTerms> == 5);
@@ -75,8 +75,8 @@ struct LevelOfCommand {
         return 2;
     }
 
-    template <OneOf<ChangeAccess, NoteTokenUses, ErasePast> OfAccess>
-    FormatLevel operator()(const OfAccess&) const {
+    template <OneOf<ChangeAccess, NoteTokenUses, ErasePast> AccessCommand>
+    FormatLevel operator()(const AccessCommand&) const {
         static_assert(fields_of<ChangeAccess> + fields_of<NoteTokenUses> + fields_of<ErasePast> ==
                       5);
         static_assert(std::variant_size_v<AccessChange> == 7);
@@ -85,8 +85,8 @@ struct LevelOfCommand {
 
     template <OneOf<LeaderStart, EndSession, ExpireSession, EndLockDelay, PutKey, DeleteKey,
                     PinMembers, Transact, DeletePrefix, ExpireSessions, SetRole, RemoveMember>
-                  Unchanged>
-    FormatLevel operator()(const Unchanged&) const {
+                  Level1Command>
+    FormatLevel operator()(const Level1Command&) const {
         static_assert(fields_of<LeaderStart> + fields_of<EndSession> + fields_of<ExpireSession> +
                           fields_of<LockDetails> + fields_of<EndLockDelay> + fields_of<PutKey> +
                           fields_of<Precondition> + fields_of<Guard> + fields_of<DeleteKey> +
@@ -114,7 +114,7 @@ std::string_view without_levels(std::string_view version) {
 }
 
 FormatLevel newest_level_in(std::string_view version) {
-    // A later program may have dropped the first levels.
+    // A later version may no longer support the first levels.
     const auto dash = version.find('-', version.rfind(levels_begin));
     if (dash == std::string_view::npos) return first_level;
     version.remove_prefix(dash + 1);
@@ -125,9 +125,9 @@ FormatLevel newest_level_in(std::string_view version) {
 
 FormatLevel level_of(const Entry& entry) {
     static_assert(fields_of<Entry> == 7 && fields_of<IdempotencyKey> == 3);
-    const FormatLevel of_reading = entry.reading ? 2 : 1;
+    const FormatLevel reading_level = entry.reading ? 2 : 1;
     const bool storage_is_low = entry.idempotency && entry.idempotency->storage_is_low;
-    return std::max({entry.caller != Caller{} ? access_level : of_reading,
+    return std::max({entry.caller != Caller{} ? access_level : reading_level,
                      storage_is_low ? sequence_level : first_level,
                      std::visit(LevelOfCommand{}, entry.command)});
 }
@@ -137,10 +137,10 @@ FormatLevel level_of(const PeerMessage& message) {
     static_assert(std::variant_size_v<paxos::Message> == 15);
     static_assert(fields_of<MemberReport> == 9 && fields_of<Standing> == 4);
     if (std::holds_alternative<Condition>(message)) return signature_level;
-    const auto* ask = std::get_if<KeepAlive>(&message);
-    const auto* answer = std::get_if<KeepAliveAnswer>(&message);
-    if ((ask != nullptr && ask->caller != Caller{}) ||
-        (answer != nullptr && answer->verdict > KeepAliveAnswer::Verdict::not_leader)) {
+    const auto* request = std::get_if<KeepAlive>(&message);
+    const auto* response = std::get_if<KeepAliveAnswer>(&message);
+    if ((request != nullptr && request->caller != Caller{}) ||
+        (response != nullptr && response->verdict > KeepAliveAnswer::Verdict::not_leader)) {
         return access_level;
     }
     return std::holds_alternative<Standing>(message) ? 2 : 1;

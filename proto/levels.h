@@ -7,18 +7,19 @@
 #include "statemachine/commands.h"
 #include "statemachine/levels.h"
 
-// Which level a program knows, and which one an entry or a message needs.
+// These functions determine which format level a program supports, and which one an entry or a
+// message requires.
 namespace gavel::proto {
 
 using statemachine::FormatLevel;
 
-// A Hello never gets another field, so the levels stand in its text: "0.2.0 (levels 1-2)".
+// A Hello cannot get new fields, so its version text carries the levels: "0.2.0 (levels 1-2)".
 std::string with_levels(std::string_view version, FormatLevel newest);
 std::string_view without_levels(std::string_view version);
-// A text without levels is of a program that knows only the first.
+// A version without levels belongs to a program that supports only level 1.
 FormatLevel newest_level_in(std::string_view version);
 
-// The first level whose programs can decode it.
+// These return the lowest level whose programs can decode the value.
 FormatLevel level_of(const statemachine::Entry& entry);
 FormatLevel level_of(const PeerMessage& message);
 

@@ -1,13 +1,14 @@
 #pragma once
 
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "proto/wire.h"
 #include "statemachine/limits.h"
 #include "statemachine/types.h"
 
 namespace gavel::proto {
 
-// For the codec's sources. `M` is AcquireLock, AcquireLocks, Holder or Waiter of the schema.
+// Only the codecs in proto/ use these. `M` is the schema's AcquireLock, AcquireLocks, Holder or
+// Waiter.
 template <class M>
 void put_details(const statemachine::LockDetails& from, M& to) {
     static_assert(fields_of<statemachine::LockDetails> == 1);

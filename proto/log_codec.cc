@@ -1,4 +1,4 @@
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "proto/ballot.h"
 #include "proto/codec.h"
 #include "proto/fields_in_order.h"

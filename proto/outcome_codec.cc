@@ -1,6 +1,6 @@
 #include "proto/outcome_codec.h"
 
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "proto/consul_codec.h"
 #include "proto/state.pb.h"
 #include "statemachine/limits.h"

@@ -100,7 +100,7 @@ struct MemberReport {
 };
 
 // An initial member proposes the slot at which a new cluster starts, or announces the decision
-// (core/membership/founding.h).
+// (core/membership/bootstrap.h).
 struct BootstrapBase {
     bool is_decided{};
     statemachine::Revision base{};

@@ -2,8 +2,9 @@
 
 #include <variant>
 
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "proto/ballot.h"
+#include "proto/codec.h"
 #include "proto/fields_in_order.h"
 #include "proto/peer.pb.h"
 #include "proto/shortcuts.h"

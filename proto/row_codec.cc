@@ -2,10 +2,11 @@
 #include <memory>
 #include <utility>
 
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "base/invariant.h"
 #include "proto/access_codec.h"
 #include "proto/bounds_codec.h"
+#include "proto/codec.h"
 #include "proto/consul_codec.h"
 #include "proto/lock_details_codec.h"
 #include "proto/outcome_codec.h"
@@ -13,7 +14,7 @@
 #include "proto/state.pb.h"
 #include "proto/wire.h"
 #include "statemachine/limits.h"
-#include "statemachine/locks/sharing.h"
+#include "statemachine/locks/holder_limit.h"
 
 namespace gavel::proto {
 namespace {
@@ -279,7 +280,7 @@ Session take(schema::Session& from, Check& check) {
                     .dismissed = from.dismissed(),
                     .dismissed_by = check.text(from.mutable_dismissed_by(), label_bytes_max),
                     .dismissed_for = check.text(from.mutable_dismissed_for(), label_bytes_max),
-                    .consul = take_terms(from, check)};
+                    .consul = take_consul_terms(from, check)};
     if (from.has_ending()) {
         session.ending = check.alternative<ReleaseReason::forced>(from.ending());
         check.that(session.ending == ReleaseReason::session_ended ||

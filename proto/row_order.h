@@ -1,51 +1,34 @@
 #pragma once
 
-#include <map>
 #include <set>
-#include <string>
 #include <utility>
 
 #include "statemachine/state.h"
 
-// In which order rows are handed on, piece by piece. Older members, and their backups, have the
-// holders of locks before schemas and quotas, though each piece goes on behind the last row of the
-// one before. So all holders come again after a piece that ended with a schema or a quota.
 namespace gavel::proto {
 
-// Whether the rows of one piece come each once: those of a table in the order of their keys, and
-// one table after the other. Which comes first is not looked at.
+// Validates that one snapshot chunk contains each row at most once: the rows of a table must be
+// adjacent and sorted by key. The tables may come in any order, because older versions use another
+// one (proto/legacy/resent_row_filter.h).
 class RowOrder {
 public:
     explicit RowOrder(statemachine::RowKey after = {}) : after_(std::move(after)), last_(after_) {}
 
-    bool takes(const statemachine::RowKey& next) {
-        const bool begins = begun_.insert(next.table).second;
-        const bool fits = next.table == last_.table
-                              ? last_.key < next.key
-                              : begins && (next.table != after_.table || after_.key < next.key);
+    // Returns whether this row may follow the previous ones.
+    bool accept(const statemachine::RowKey& next) {
+        const bool is_new_table = seen_.insert(next.table).second;
+        const bool is_valid =
+            next.table == last_.table
+                ? last_.key < next.key
+                : is_new_table && (next.table != after_.table || after_.key < next.key);
         last_ = next;
-        return fits;
+        return is_valid;
     }
 
 private:
     statemachine::RowKey after_;
     statemachine::RowKey last_;
-    std::set<statemachine::Table> begun_{};
-};
-
-// Which rows of a state came, whatever the piece: of each table those up to some key.
-class RowsHad {
-public:
-    // Not if it came before: it would be counted twice.
-    bool adds(const statemachine::RowKey& next) {
-        std::string& last = last_[next.table];
-        if (next.key <= last) return false;
-        last = next.key;
-        return true;
-    }
-
-private:
-    std::map<statemachine::Table, std::string> last_{};
+    std::set<statemachine::Table> seen_{};
 };
 
 }  // namespace gavel::proto

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <variant>
 
+#include "proto/codec.h"
 #include "proto/fields_in_order.h"
 #include "proto/shortcuts.h"
 #include "proto/state.pb.h"

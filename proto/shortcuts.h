@@ -4,7 +4,11 @@
 #include <string>
 #include <string_view>
 
-#include "proto/codec.h"
+#include "base/result.h"
+#include "paxos/records.h"
+#include "proto/peer_message.h"
+#include "statemachine/commands.h"
+#include "statemachine/state.h"
 
 // The two ways behind codec.h; not for other rooms. A shortcut takes only the commonest forms of
 // what every put and every lock needs, and gives none for the rest. It saves the objects of the

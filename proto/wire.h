@@ -11,7 +11,7 @@
 #include <string_view>
 
 #include "base/bytes.h"
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "base/result.h"
 
 // What the codec's sources share. Not for other rooms.

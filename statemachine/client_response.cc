@@ -9,50 +9,55 @@ namespace gavel::statemachine {
 
 namespace {
 
-// What an acquire asks for.
-struct Asked {
-    SessionId session{};  // 0: one was made for it.
+// Describes what an acquire requested.
+struct AcquireRequest {
+    SessionId session{};  // This is 0 if the acquire created its own session.
     std::vector<AcquireLocks::Wanted> locks{};
 };
 
-std::optional<Asked> asked_by(const Command& command) {
-    if (const auto* one = std::get_if<AcquireLock>(&command)) {
-        return Asked{one->session, {{.name = one->name, .mode = one->mode, .limit = one->limit}}};
+std::optional<AcquireRequest> acquire_request_of(const Command& command) {
+    if (const auto* single = std::get_if<AcquireLock>(&command)) {
+        return AcquireRequest{
+            single->session,
+            {{.name = single->name, .mode = single->mode, .limit = single->limit}}};
     }
     const auto* several = std::get_if<AcquireLocks>(&command);
     if (several == nullptr) return std::nullopt;
-    return Asked{several->session, several->locks};
+    return AcquireRequest{several->session, several->locks};
 }
 
-StaleToken no_longer_held(const Machine& state, const std::string& lock) {
-    const auto now = state.lock(lock, {.holders = 0, .waiters = 0});
-    return {now ? now->latest_token : 0};
+StaleToken stale_token_of(const Machine& state, const std::string& lock) {
+    const auto current = state.lock(lock, {.holders = 0, .waiters = 0});
+    return {current ? current->latest_token : 0};
 }
 
-std::optional<Outcome> lost_since(const Machine& state, const Asked& asked, const Outcome& first) {
+std::optional<Outcome> lost_grant_outcome(const Machine& state, const AcquireRequest& request,
+                                          const Outcome& first) {
     if (const auto* granted = std::get_if<LockGranted>(&first)) {
-        const SessionId session = asked.session != 0 ? asked.session : granted->session;
-        for (const auto& wanted : asked.locks) {
-            // A later request of the session may have taken the place of a wait, and got another
-            // mode or limit.
+        const SessionId session = request.session != 0 ? request.session : granted->session;
+        for (const auto& wanted : request.locks) {
+            // A later request of the session may have replaced the wait and obtained another mode
+            // or limit.
             const auto holder = state.holder(wanted.name, session);
             if (!holder || holder->mode != wanted.mode || holder->limit != wanted.limit ||
                 !state.is_live(wanted.name, granted->token, session))
-                return no_longer_held(state, wanted.name);
+                return stale_token_of(state, wanted.name);
         }
         if (state.session(session) != nullptr) return std::nullopt;
-        // It has ended, and a command is yet to free what it held: nobody has that any more.
+        // The session has ended, and a later command will release its locks. There is no valid
+        // token.
         return StaleToken{};
     }
-    // It ended while it waited. Whoever has never heard of it cannot be told of it.
-    const bool was_made = asked.session == 0;
-    if (was_made && std::holds_alternative<SessionNotFound>(first)) {
-        return no_longer_held(state, asked.locks.front().name);
+    // The session ended during the wait. The client never learned of a session that its acquire
+    // created, so the response must not name it.
+    const bool created_session = request.session == 0;
+    if (created_session && std::holds_alternative<SessionNotFound>(first)) {
+        return stale_token_of(state, request.locks.front().name);
     }
     return std::nullopt;
 }
 
-// Whose end deletes what the command has put.
+// Returns the sessions to which the command has attached ephemeral keys.
 std::vector<SessionId> sessions_of_puts(const Command& command, const Outcome& first) {
     std::vector<SessionId> sessions;
     const auto add = [&](SessionId session) {
@@ -69,40 +74,43 @@ std::vector<SessionId> sessions_of_puts(const Command& command, const Outcome& f
     return sessions;
 }
 
-// The kept outcome names the last lock that the session holds or waits for. A client that released
-// that one to try again would only cancel its wait.
-Outcome naming_a_held_lock(const Machine& state, const Command& command, Outcome outcome) {
+// The stored outcome names the last lock that the session holds or waits for. This function prefers
+// a held lock, because a client that released an awaited one in order to retry would only cancel
+// its wait.
+Outcome prefer_held_lock(const Machine& state, const Command& command, Outcome outcome) {
     auto* refused = std::get_if<LockRefused>(&outcome);
-    const auto* asked = std::get_if<AcquireLocks>(&command);
-    if (refused == nullptr || asked == nullptr || refused->reason != LockRefused::Reason::held ||
-        state.place(refused->lock, asked->session) == 0) {
+    const auto* request = std::get_if<AcquireLocks>(&command);
+    if (refused == nullptr || request == nullptr || refused->reason != LockRefused::Reason::held ||
+        state.place(refused->lock, request->session) == 0) {
         return outcome;
     }
-    for (const auto& wanted : asked->locks) {
-        if (state.holder(wanted.name, asked->session)) refused->lock = wanted.name;
+    for (const auto& wanted : request->locks) {
+        if (state.holder(wanted.name, request->session)) refused->lock = wanted.name;
     }
     return outcome;
 }
 
 }  // namespace
 
-std::optional<Outcome> over_since(const Machine& state, const Command& command,
-                                  const Outcome& first) {
-    if (const auto asked = asked_by(command)) return lost_since(state, *asked, first);
+std::optional<Outcome> superseding_outcome(const Machine& state, const Command& command,
+                                           const Outcome& first) {
+    if (const auto request = acquire_request_of(command))
+        return lost_grant_outcome(state, *request, first);
     for (const SessionId session : sessions_of_puts(command, first)) {
         if (state.session(session) == nullptr) return SessionNotFound{session};
     }
     return std::nullopt;
 }
 
-Told told(const Machine& state, const Command& command, const Applied& applied) {
+ClientResponse client_response(const Machine& state, const Command& command,
+                               const Applied& applied) {
     if (std::holds_alternative<LockRefused>(applied.outcome))
-        return {naming_a_held_lock(state, command, applied.outcome), applied.revision, false};
+        return {prefer_held_lock(state, command, applied.outcome), applied.revision, false};
     if (!applied.repeated) return {applied.outcome, applied.revision, false};
-    if (auto over = over_since(state, command, applied.outcome)) {
-        return {*std::move(over), state.applied(), true};
+    if (auto superseding = superseding_outcome(state, command, applied.outcome)) {
+        return {*std::move(superseding), state.applied(), true};
     }
-    // Who waited for his lock was granted it later than he asked for it, and holds it now.
+    // A waiter was granted its lock after the revision of its request, and holds it now.
     const bool holds = std::holds_alternative<LockGranted>(applied.outcome);
     return {applied.outcome, holds ? state.applied() : applied.revision, false};
 }

@@ -6,22 +6,23 @@
 
 namespace gavel::statemachine {
 
-// A repeated request does nothing, and its outcome is that of the first try, which is kept. Most
-// outcomes tell what was done, and stay true. But a lock that was granted, and a key that goes with
-// its session, are there for a time only. Once that is over this is what to answer instead; none:
-// the first outcome is true still.
+// A retried request is not executed again, and gets the stored outcome of its first execution. Most
+// outcomes describe the past and stay true, but a lock grant and an ephemeral key are temporary.
+// Once they are gone, this function returns the outcome to send instead. It returns nothing while
+// the first outcome is still true.
 //
-// For whoever answers a client, and not for Machine::apply: what a command does to the state is the
-// same on members of every version, what a client is told about it may become better.
-std::optional<Outcome> over_since(const Machine& state, const Command& command,
-                                  const Outcome& first);
+// This is not part of Machine::apply(). A command must change the state identically on members of
+// every version, whereas the response to a client may improve between versions.
+std::optional<Outcome> superseding_outcome(const Machine& state, const Command& command,
+                                           const Outcome& first);
 
-// What to answer to a command that was executed, for the first time or again.
-struct Told {
+// Holds the response to a command that was executed or recognised as a retry.
+struct ClientResponse {
     Outcome outcome{};
-    Revision as_of{};  // All of it was true then, and it tells of nothing later.
-    bool over{};       // The outcome says that what the first execution gave is over.
+    Revision as_of{};      // The outcome was true at this revision, and reflects nothing later.
+    bool is_superseded{};  // The outcome reports that the first execution's result is gone.
 };
-Told told(const Machine& state, const Command& command, const Applied& applied);
+ClientResponse client_response(const Machine& state, const Command& command,
+                               const Applied& applied);
 
 }  // namespace gavel::statemachine

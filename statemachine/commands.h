@@ -338,7 +338,7 @@ struct RaiseLevel {
 struct ChangeAccess {
     AccessChange change{};
     Precondition precondition{};  // On the revision of the policy or identity.
-    bool now{};                   // Sessions end, too (statemachine/access/outlaws.h).
+    bool now{};                   // Sessions end, too (statemachine/access/revocation.h).
     bool operator==(const ChangeAccess&) const = default;
 };
 

@@ -13,7 +13,7 @@ struct Limits {
     // who waits still gets it, so that there may be as many more as may wait.
     std::size_t locks_held = 200'000;
     std::size_t locks_per_session = 4'096;   // Held and waited for.
-    std::size_t holders_per_lock = 4'096;    // That share it, below level 8: see sharing.h.
+    std::size_t holders_per_lock = 4'096;    // That share it, below level 8: holder_limit.h.
     std::size_t waiters = 200'000;           // Places in queues, over all locks.
     std::size_t grants_per_command = 4'096;  // From queues; further ones follow at once.
     std::size_t deadlock_steps = 4'096;      // Of one search; past it the acquire just waits.

@@ -8,29 +8,29 @@
 
 #include "base/invariant.h"
 #include "base/prefetch.h"
-#include "statemachine/access/judge.h"
-#include "statemachine/access/outlaws.h"
+#include "statemachine/access/authoriser.h"
 #include "statemachine/access/registry.h"
+#include "statemachine/access/revocation.h"
 #include "statemachine/clocks.h"
+#include "statemachine/consul/dry_run.h"
 #include "statemachine/consul/key_delays.h"
-#include "statemachine/consul/trial.h"
 #include "statemachine/deduplication/deduplication.h"
+#include "statemachine/deduplication/requests.h"
 #include "statemachine/history.h"
 #include "statemachine/keys/keys.h"
-#include "statemachine/legacy/level_1.h"
-#include "statemachine/locks/locks.h"
-#include "statemachine/members.h"
 #include "statemachine/keys/quotas.h"
-#include "statemachine/rows/ready_rows.h"
-#include "statemachine/deduplication/requests.h"
-#include "statemachine/rows/row_hash.h"
-#include "statemachine/rows/rows.h"
 #include "statemachine/keys/schemas.h"
-#include "statemachine/sessions.h"
-#include "statemachine/step.h"
 #include "statemachine/keys/timeline.h"
 #include "statemachine/keys/transaction.h"
 #include "statemachine/keys/versions.h"
+#include "statemachine/legacy/upgrade.h"
+#include "statemachine/locks/locks.h"
+#include "statemachine/members.h"
+#include "statemachine/rows/prepared_rows.h"
+#include "statemachine/rows/row_hash.h"
+#include "statemachine/rows/rows.h"
+#include "statemachine/sessions.h"
+#include "statemachine/step.h"
 
 namespace gavel::statemachine {
 
@@ -69,7 +69,7 @@ public:
 
     Applied apply(Revision slot, const Entry& entry) {
         advance(slot);
-        pass_time(globals_, entry);
+        advance_clocks(globals_, entry);
 
         Step step{.revision = slot,
                   .level = globals_.level,
@@ -84,7 +84,7 @@ public:
             requests_.forget(step, [this](MemberNumber id) { return members_.is_gone(id); });
         }
         const bool is_certified = entry.caller.by == Caller::By::certificate;
-        auto certified = is_certified ? registry_.book()->rights_of(entry.caller) : nullptr;
+        auto certified = is_certified ? registry_.state()->rights_of(entry.caller) : nullptr;
         Answer answer = answer_once(step, entry);
         end_sessions_that_go_with_their_locks(step);
         for (const SettledWait& wait : step.settled) deduplication_.settle(step, wait);
@@ -121,11 +121,10 @@ public:
         place(std::move(row), hash);
     }
 
-    void load(ReadyRows rows) {
+    void load(PreparedRows rows) {
         rows_.load(rows.hash());
-        std::move(rows).hand_over(
-            [this](KeptKey::Owned key) { keys_.load(std::move(key)); },
-            [this](Row row, std::uint64_t hash) { place(std::move(row), hash); });
+        std::move(rows).drain([this](PackedKey::Owned key) { keys_.load(std::move(key)); },
+                              [this](Row row, std::uint64_t hash) { place(std::move(row), hash); });
     }
 
     bool finish_load(const Globals& globals) {
@@ -142,9 +141,9 @@ public:
         return locks_.claim_of(id).held.size() + keys_.count_of(id);
     }
 
-    Judge judge_of(const Caller& caller) const {
-        return {*registry_.book(), sessions_,      locks_, keys_,
-                history_.floor(),  globals_.level, caller};
+    Authoriser authoriser_for(const Caller& caller) const {
+        return {*registry_.state(), sessions_,      locks_, keys_,
+                history_.floor(),   globals_.level, caller};
     }
 
     Limits limits_;
@@ -163,7 +162,7 @@ public:
     Transaction transaction_{keys_, locks_, sessions_};
     KeyDelays delays_;
     History history_{limits_};
-    Registry registry_{limits_};
+    AccessRegistry registry_{limits_};
 
 private:
     void note_indexes(const Step& step) {
@@ -193,13 +192,13 @@ private:
         const bool is_leaders_promotion =
             entry.request.member == 0 && std::holds_alternative<ChangeMembers>(entry.command);
         if (is_leaders_promotion) return answer_once_per_key(step, entry);
-        const Judge judge = judge_of(entry.caller);
-        if (auto denied = judge.denial(entry.command)) {
+        const Authoriser authoriser = authoriser_for(entry.caller);
+        if (auto denied = authoriser.denial(entry.command)) {
             return {*std::move(denied), step.revision, false};
         }
-        if (registry_.book()->is_on()) {
+        if (registry_.state()->is_on()) {
             step.caller = &entry.caller;
-            step.identity = &judge.rights()->identity();
+            step.identity = &authoriser.rights()->identity();
         }
         Answer answer = answer_once_per_key(step, entry);
         if (!step.events.empty()) step.signer = step.identity_name();
@@ -270,12 +269,7 @@ private:
         if (command.level <= globals_.level) return Done{};
         const std::uint64_t newest = globals_.epochs.back().number;
         if (globals_.epochs.size() > 1 || command.epoch != newest) return EpochMismatch{newest};
-        if (level_1::governs(globals_.level)) {
-            globals_.elapsed = globals_.time;
-            globals_.claimable_from = globals_.next_member;
-        }
-        if (globals_.level < consul_level && command.level >= consul_level)
-            globals_.keys_changed = globals_.sessions_changed = step.revision;
+        initialise_new_globals(globals_, command.level, step.revision);
         globals_.level = command.level;
         if (globals_.level >= sequence_level) locks_.hand_on_all(step);
         return Done{};
@@ -326,30 +320,30 @@ private:
         Outcome outcome = members_.change(step.revision, command, step.events);
         if (step.owner() == invited_id && std::holds_alternative<MembersChanged>(outcome)) {
             const auto& newcomer = std::get<AddMember>(command.changes.front());
-            registry_.use_up(step, step.caller->token, newcomer.incarnation);
+            registry_.redeem_invitation(step, step.caller->token, newcomer.incarnation);
         }
-        registry_.forget_invitations(step, globals_.epochs.back().members);
+        registry_.remove_spent_invitations(step, globals_.epochs.back().members);
         return outcome;
     }
     Outcome on(Step& step, const ChangeAccess& command) {
-        const Ptr<AccessBook> before = registry_.book();
+        const Ptr<AccessState> before = registry_.state();
         Outcome outcome = registry_.change(step, command);
         auto* changed = std::get_if<AccessChanged>(&outcome);
         // What is made takes nothing away, unless it is the switch or claims a certificate.
-        const bool only_adds =
-            before->is_on() && before->certificates.size() == registry_.book()->certificates.size();
+        const bool only_adds = before->is_on() && before->certificates.size() ==
+                                                      registry_.state()->certificates.size();
         if (changed == nullptr || (changed->created && only_adds)) return outcome;
-        std::vector<SessionId> outlawed;
+        std::vector<SessionId> revoked;
         if (command.now) {
-            outlawed = outlawed_sessions(*before, *registry_.book(), command.change, sessions_,
-                                         locks_, keys_);
+            revoked = revoked_sessions(*before, *registry_.state(), command.change, sessions_,
+                                       locks_, keys_);
         }
-        changed->sessions_ended = outlawed.size();
-        enforce_access(step, outlawed);
+        changed->sessions_ended = revoked.size();
+        enforce_access(step, revoked);
         return outcome;
     }
     Outcome on(Step& step, const NoteTokenUses& command) {
-        registry_.note_uses(step, command);
+        registry_.record_token_uses(step, command);
         if (registry_.expire(step)) enforce_access(step, {});
         return Done{};
     }
@@ -375,10 +369,10 @@ private:
         return guarded(command, [&] { return transaction_.execute(step, command); });
     }
     Outcome on(Step& step, const ConsulTransact& command) {
-        ConsulTrial trial = try_out(step, command, {keys_, sessions_, delays_});
-        for (const KeyChange& change : trial.changes) keys_.change(step, change);
-        step.got = std::move(trial.told);
-        return std::move(trial.outcome);
+        ConsulDryRun planned = dry_run(step, command, {keys_, sessions_, delays_});
+        for (const KeyChange& change : planned.changes) keys_.change(step, change);
+        step.got = std::move(planned.results);
+        return std::move(planned.outcome);
     }
 
     Outcome on(Step& step, const RollBack& command) {
@@ -439,17 +433,18 @@ private:
 
     // No wait outlives its right, so a grant needs no judgement of its own. The sessions lapse, for
     // their clients may still believe in their locks. The leader frees what one command cannot.
-    void enforce_access(Step& step, std::span<const SessionId> outlawed) {
+    void enforce_access(Step& step, std::span<const SessionId> revoked) {
         Locks::Names touched;
-        const AccessBook& book = *registry_.book();
+        const AccessState& access = *registry_.state();
         locks_.end_waits(
-            step, [&book](const Waiter& waiter) { return may_go_on(book, waiter); }, touched);
-        for (const SessionId id : outlawed) {
+            step, [&access](const Waiter& waiter) { return may_keep_waiting(access, waiter); },
+            touched);
+        for (const SessionId id : revoked) {
             sessions_.end(step, id, ReleaseReason::session_expired);
             locks_.leave_queues(step, id, touched);
         }
         std::size_t room = limits_.ended_per_command;
-        for (const SessionId id : outlawed) room -= free_from(step, id, room, touched);
+        for (const SessionId id : revoked) room -= free_from(step, id, room, touched);
         locks_.hand_on(step, std::move(touched));
     }
 
@@ -525,35 +520,35 @@ void Machine::apply_noop(Revision slot) { impl_->advance(slot); }
 
 // Each step follows the pointers that the one before has fetched.
 void Machine::expect(std::span<const std::string_view> keys) const {
-    std::array<const KeptKey*, expected_max> kept{};
+    std::array<const PackedKey*, expected_max> packed{};
     std::array<const Versions::Record*, expected_max> pasts{};
     const std::size_t count = std::min(keys.size(), expected_max);
     for (std::size_t at = 0; at < count; ++at) {
-        kept[at] = impl_->keys_.guess(keys[at]);
-        prefetch(kept[at], sizeof(KeptKey) + keys[at].size());
+        packed[at] = impl_->keys_.guess(keys[at]);
+        prefetch(packed[at], sizeof(PackedKey) + keys[at].size());
         pasts[at] = impl_->versions_.guess(keys[at]);
         prefetch(pasts[at], sizeof(Versions::Record));
     }
     for (std::size_t at = 0; at < count; ++at) {
-        if (kept[at] != nullptr) kept[at]->prefetch_value();
+        if (packed[at] != nullptr) packed[at]->prefetch_value();
         if (pasts[at] != nullptr) pasts[at]->prefetch_parts();
     }
 }
 
 void Machine::expect_reads(std::span<const std::string_view> keys) const {
-    std::array<const KeptKey*, expected_max> kept{};
+    std::array<const PackedKey*, expected_max> packed{};
     const std::size_t count = std::min(keys.size(), expected_max);
     for (std::size_t at = 0; at < count; ++at) {
-        kept[at] = impl_->keys_.guess(keys[at]);
-        prefetch(kept[at], sizeof(KeptKey) + keys[at].size());
+        packed[at] = impl_->keys_.guess(keys[at]);
+        prefetch(packed[at], sizeof(PackedKey) + keys[at].size());
     }
     for (std::size_t at = 0; at < count; ++at) {
-        if (kept[at] != nullptr) kept[at]->prefetch_value();
+        if (packed[at] != nullptr) packed[at]->prefetch_value();
     }
 }
 
 void Machine::load(Row row) { impl_->load(std::move(row)); }
-void Machine::load_ready(ReadyRows rows) { impl_->load(std::move(rows)); }
+void Machine::load_prepared(PreparedRows rows) { impl_->load(std::move(rows)); }
 bool Machine::finish_load(const Globals& globals) { return impl_->finish_load(globals); }
 
 const Globals& Machine::globals() const { return impl_->globals_; }
@@ -590,7 +585,7 @@ void Machine::check_invariants() const {
     impl_->registry_.check_invariants();
     if (!access()->is_on()) return;
     for (const auto& waiter : waiters()) {
-        invariant(may_go_on(*access(), *waiter), "no wait outlives its right");
+        invariant(may_keep_waiting(*access(), *waiter), "no wait outlives its right");
     }
 }
 
@@ -616,12 +611,12 @@ std::vector<Row> Machine::unsorted_rows() const {
     return rows;
 }
 
-const Ptr<AccessBook>& Machine::access() const { return impl_->registry_.book(); }
+const Ptr<AccessState>& Machine::access() const { return impl_->registry_.state(); }
 std::optional<Denied> Machine::denial(const Caller& caller, const Command& command) const {
-    return impl_->judge_of(caller).denial(command);
+    return impl_->authoriser_for(caller).denial(command);
 }
 std::optional<Denied> Machine::denial_of_keep_alive(const Caller& caller, SessionId session) const {
-    return impl_->judge_of(caller).denial_of_keep_alive(session);
+    return impl_->authoriser_for(caller).denial_of_keep_alive(session);
 }
 
 std::vector<SessionId> Machine::sessions_of(IdentityId owner, SessionId after,
@@ -655,7 +650,7 @@ std::size_t Machine::waited_for_count_of(SessionId id) const {
 
 std::size_t Machine::key_count_of(SessionId id) const { return impl_->keys_.count_of(id); }
 
-std::optional<Machine::LockView> Machine::lock(std::string_view name, LockShown shown) const {
+std::optional<LockView> Machine::lock(std::string_view name, LockShown shown) const {
     return impl_->locks_.find(name, shown);
 }
 Ptr<Holder> Machine::holder(std::string_view lock, SessionId session) const {
@@ -679,16 +674,15 @@ Revision Machine::attempt(std::string_view name, SessionId session) const {
 std::uint64_t Machine::position(std::string_view name, SessionId session) const {
     return impl_->locks_.position(name, session);
 }
-std::vector<Machine::LockView> Machine::locks(std::string_view prefix, std::string_view after,
-                                              std::size_t limit, LockShown shown) const {
+std::vector<LockView> Machine::locks(std::string_view prefix, std::string_view after,
+                                     std::size_t limit, LockShown shown) const {
     return impl_->locks_.list(prefix, after, limit, shown);
 }
-std::vector<Machine::LockView> Machine::waited_locks(std::string_view prefix,
-                                                     std::string_view after, std::size_t limit,
-                                                     LockShown shown) const {
+std::vector<LockView> Machine::waited_locks(std::string_view prefix, std::string_view after,
+                                            std::size_t limit, LockShown shown) const {
     return impl_->locks_.list_waited(prefix, after, limit, shown);
 }
-const Touches& Machine::touches() const { return impl_->locks_.touches(); }
+const LockActivity& Machine::lock_activity() const { return impl_->locks_.lock_activity(); }
 std::vector<Ptr<Waiter>> Machine::waiters() const { return impl_->locks_.waiters(); }
 std::vector<Ptr<Lock>> Machine::delayed_locks() const { return impl_->locks_.delayed(); }
 std::vector<EndKeyDelays> Machine::ends_of_key_delays() const { return impl_->delays_.ends(); }
@@ -712,9 +706,10 @@ Applied Machine::look(const ConsulTransact& command) const {
                     .level = globals().level,
                     .age_clock = age_clock(globals()),
                     .rows = untouched};
-    ConsulTrial trial = try_out(step, command, {impl_->keys_, impl_->sessions_, impl_->delays_});
-    return {
-        .revision = applied(), .outcome = std::move(trial.outcome), .got = std::move(trial.told)};
+    ConsulDryRun planned = dry_run(step, command, {impl_->keys_, impl_->sessions_, impl_->delays_});
+    return {.revision = applied(),
+            .outcome = std::move(planned.outcome),
+            .got = std::move(planned.results)};
 }
 
 std::uint64_t Machine::key_bytes(std::string_view prefix) const {
@@ -750,7 +745,7 @@ RollBackPlan Machine::plan(const RollBack& command) const {
 std::size_t Machine::idempotency_key_count() const {
     return impl_->deduplication_.plain_key_count();
 }
-DeduplicationUse Machine::deduplication_use() const { return impl_->deduplication_.use(); }
+DeduplicationUsage Machine::deduplication_use() const { return impl_->deduplication_.use(); }
 std::optional<TimeMs> Machine::next_key_expiry() const {
     return impl_->deduplication_.next_early_expiry();
 }
@@ -762,7 +757,7 @@ std::size_t Machine::count_oldest_versions(std::uint64_t bytes) const {
 
 std::vector<Ptr<Schema>> Machine::schemas() const { return impl_->schemas_.all(); }
 
-std::vector<Machine::QuotaView> Machine::quotas() const {
+std::vector<QuotaView> Machine::quotas() const {
     auto quotas = impl_->quotas_.all();
     if (quotas.empty() || !quotas.front().quota->prefix.empty()) {
         quotas.insert(quotas.begin(), {nullptr, key_bytes(), key_count()});

@@ -13,19 +13,20 @@
 
 #include "base/result.h"
 #include "statemachine/commands.h"
-#include "statemachine/deduplication/use.h"
+#include "statemachine/deduplication/usage.h"
 #include "statemachine/keys/key_view.h"
+#include "statemachine/keys/past.h"
 #include "statemachine/limits.h"
 #include "statemachine/outcomes.h"
-#include "statemachine/keys/past.h"
 #include "statemachine/state.h"
+#include "statemachine/views.h"
 
 namespace gavel::statemachine {
 
-struct AccessBook;
-class ReadyRows;
+struct AccessState;
+class PreparedRows;
 class Rights;
-class Touches;
+class LockActivity;
 
 // What executing one slot did.
 struct Applied {
@@ -68,7 +69,7 @@ public:
     // False from finish_load: the rows' hash differs from what the globals say, or no commands can
     // have left such epochs.
     void load(Row row);
-    void load_ready(ReadyRows rows);
+    void load_prepared(PreparedRows rows);
     [[nodiscard]] bool finish_load(const Globals& globals);
 
     const Globals& globals() const;
@@ -85,27 +86,12 @@ public:
     std::vector<Row> unsorted_rows() const;
 
     // Never null. Another object after each change.
-    const Ptr<AccessBook>& access() const;
+    const Ptr<AccessState>& access() const;
     // Why the command would be refused if it were the next one.
     std::optional<Denied> denial(const Caller& caller, const Command& command) const;
     std::optional<Denied> denial_of_keep_alive(const Caller& caller, SessionId session) const;
 
     // Views, valid until the next apply(); the Ptrs in them are immutable and may be kept.
-    struct LockView {
-        std::string name{};
-        std::uint64_t limit{};               // Of those who share it; 0: none.
-        Ptr<Lock> lock{};                    // Null: nothing is remembered.
-        std::vector<Ptr<Holder>> holders{};  // The longest first.
-        std::size_t holder_count{};          // Those that are not shown included.
-        Token latest_token{};                // Of them; 0: nobody holds it.
-        std::vector<Ptr<Waiter>> queue{};    // In order.
-        std::size_t queue_length{};
-    };
-    // How much of a lock a view shows.
-    struct LockShown {
-        std::size_t holders = SIZE_MAX;
-        std::size_t waiters = SIZE_MAX;
-    };
     Ptr<Session> session(SessionId id) const;  // Null: it has ended, or never was.
     const std::map<SessionId, Ptr<Session>>& sessions() const;
     std::vector<SessionId> sessions_of(IdentityId owner, SessionId after, std::size_t limit) const;
@@ -137,7 +123,7 @@ public:
     // The same of the locks that somebody waits for.
     std::vector<LockView> waited_locks(std::string_view prefix, std::string_view after,
                                        std::size_t limit, LockShown shown) const;
-    const Touches& touches() const;
+    const LockActivity& lock_activity() const;
     // All, by place, one for each place: for a new leader's timers.
     std::vector<Ptr<Waiter>> waiters() const;
     std::vector<Ptr<Lock>> delayed_locks() const;
@@ -166,7 +152,7 @@ public:
     // What the command would do if it were the next one.
     RollBackPlan plan(const RollBack& command) const;
     std::size_t idempotency_key_count() const;
-    DeduplicationUse deduplication_use() const;
+    DeduplicationUsage deduplication_use() const;
     // When a command can next remove idempotency keys from a large table, by the age clock.
     std::optional<TimeMs> next_key_expiry() const;
     std::size_t version_count() const;
@@ -175,11 +161,6 @@ public:
     std::size_t count_oldest_versions(std::uint64_t bytes) const;
     // By prefix.
     std::vector<Ptr<Schema>> schemas() const;
-    struct QuotaView {
-        Ptr<Quota> quota{};  // Null: none was set of everything.
-        std::uint64_t bytes{};
-        std::uint64_t keys{};
-    };
     // That of everything first; then by prefix.
     std::vector<QuotaView> quotas() const;
     // The changes above `since`, oldest first, at most `limit`. Complete only when

@@ -35,7 +35,7 @@ public:
         }
         auto first = std::ranges::find(members_, add.incarnation, &Member::incarnation);
         if (add.incarnation == 0 || first == members_.end() ||
-            level_1::finds_a_directory_only_in_its_turn(globals_.level)) {
+            level_1::matches_members_in_id_order(globals_.level)) {
             first = members_.begin();
         }
         for (Member& there : std::span(first, members_.end())) {
@@ -112,7 +112,7 @@ public:
 private:
     // A founder may have voted before its directory is recorded.
     bool may_be_claimed(const Member& member) const {
-        if (level_1::governs(globals_.level)) return level_1::may_be_claimed(member);
+        if (level_1::applies(globals_.level)) return level_1::may_be_claimed(member);
         return member.incarnation == 0 && member.id >= globals_.claimable_from;
     }
 
@@ -181,7 +181,7 @@ void spread_addresses(std::vector<Epoch>& epochs) {
 }
 
 RemovedMember removal_of(const Member& member, Revision first_slot, const Globals& globals) {
-    if (level_1::governs(globals.level)) return {member.id, member.name, first_slot};
+    if (level_1::applies(globals.level)) return {member.id, member.name, first_slot};
     return {member.id, member.name, first_slot, member.peer_address, globals.elapsed};
 }
 

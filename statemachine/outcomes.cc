@@ -4,8 +4,8 @@ namespace gavel::statemachine {
 
 namespace {
 
-// It is kept, as any failed precondition is.
-bool is_changed_since(const Outcome& outcome) {
+// This outcome is recorded for retries, like any other failed precondition.
+bool is_rollback_conflict(const Outcome& outcome) {
     const auto* refused = std::get_if<RollBackRefused>(&outcome);
     return refused != nullptr && refused->reason == RollBackRefused::Reason::changed;
 }
@@ -13,7 +13,7 @@ bool is_changed_since(const Outcome& outcome) {
 }  // namespace
 
 bool lacks_room(const Outcome& outcome) {
-    if (is_changed_since(outcome)) return false;
+    if (is_rollback_conflict(outcome)) return false;
     return std::visit([]<class T>(const T&) { return LackOfRoom<T>; }, outcome);
 }
 
@@ -23,7 +23,7 @@ bool is_passing(const Outcome& outcome) {
                       "an outcome stands in one list of outcomes.h");
         return LackOfRoom<T> || Outdated<T>;
     };
-    return std::visit(passes, outcome) && !is_changed_since(outcome);
+    return std::visit(passes, outcome) && !is_rollback_conflict(outcome);
 }
 
 }  // namespace gavel::statemachine

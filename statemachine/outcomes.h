@@ -6,7 +6,7 @@
 #include <variant>
 #include <vector>
 
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "statemachine/access/records.h"
 #include "statemachine/types.h"
 

@@ -89,7 +89,7 @@ Refounding refound(const Machine& old, Revision base, Member founder, OldAccess 
     std::erase_if(rows, is_left_behind);
     if (access == OldAccess::dropped && old.access()->is_on()) {
         std::erase_if(rows, is_of_access);
-        for (Row& row : rows_of_closed_access(base)) rows.push_back(std::move(row));
+        for (Row& row : closed_access_rows(base)) rows.push_back(std::move(row));
     }
     std::ranges::for_each(rows, delay_by_its_ttl);
     Globals globals = old.globals();

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "statemachine/commands.h"
-#include "statemachine/limits.h"
 #include "statemachine/keys/quotas.h"
+#include "statemachine/limits.h"
 #include "statemachine/step.h"
 
 namespace gavel::statemachine {

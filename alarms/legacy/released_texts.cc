@@ -14,7 +14,7 @@ namespace {
 struct ReleasedText {
     AlarmCode code;
     std::string_view pattern;                 // {name} stands for a text, and {#name} for a number.
-    std::optional<AlarmSeverity> severity{};  // Set where the wording depends on the severity.
+    std::optional<AlarmSeverity> severity{};  // This is set if the wording depends on it.
 };
 
 // Never reword these. A new alarm needs no row.

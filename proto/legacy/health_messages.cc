@@ -7,7 +7,7 @@
 
 #include "alarms/legacy/released_texts.h"
 #include "alarms/queries.h"
-#include "base/words.h"
+#include "base/text_format.h"
 #include "proto/peer.pb.h"
 
 namespace gavel::proto {

@@ -10,7 +10,7 @@ class PeerMessage;
 
 // Programs below format level 8 close the connection when a message has a field that they do not
 // know. So they exchange health and the bootstrap base as state hashes of slots at which no states
-// are compared, and alarms as text. Only the peer codec uses these functions.
+// are compared, and alarms as text. Only the codecs use these functions.
 namespace gavel::proto {
 
 bool has_legacy_form(const PeerMessage& message);

@@ -8,28 +8,29 @@
 
 namespace gavel::statemachine {
 
-// A book in the making: it keeps what follows from the rows in step with them, and remembers the
-// rows that it has changed. It checks nothing, and the state sees none of it before publish().
-class DraftBook {
+// A modifiable copy of an AccessState, which AccessRegistry uses during one command. It keeps the
+// derived indexes consistent with the rows and records which rows have changed. It validates
+// nothing, and the state machine sees no change before publish().
+class AccessDraft {
 public:
-    explicit DraftBook(AccessBook book) : book_(std::move(book)) {}
+    explicit AccessDraft(AccessState state) : state_(std::move(state)) {}
 
-    const AccessBook* operator->() const { return &book_; }
-    const AccessBook& operator*() const { return book_; }
+    const AccessState* operator->() const { return &state_; }
+    const AccessState& operator*() const { return state_; }
 
     void put(AccessSwitch switched);
     void put(Policy policy);
-    // Its policies are there.
+    // The identity's policies must exist.
     void put(Identity identity);
     void put(AccessToken token);
     void erase_policy(std::string_view name);
     void erase_identity(std::string_view name);
     void erase_token(TokenId id);
 
-    // Makes rights and certificates anew from the rows. False: the rows do not fit together.
-    [[nodiscard]] bool derive();
-    // Writes the changed rows. The draft is used up.
-    Ptr<AccessBook> publish(Rows& rows);
+    // Rebuilds the rights and the certificate index. Returns false if the rows are inconsistent.
+    [[nodiscard]] bool rebuild_indexes();
+    // Writes the changed rows and returns the new state. The draft must not be used afterwards.
+    Ptr<AccessState> publish(Rows& rows);
 
 private:
     struct Edit {
@@ -38,10 +39,10 @@ private:
         RowValue after{};
     };
     template <class T>
-    void replace(RowKey key, Ptr<T>& place, Ptr<T> value);
-    void make_rights(const Ptr<Identity>& identity);
+    void replace(RowKey key, Ptr<T>& entry, Ptr<T> value);
+    void rebuild_rights(const Ptr<Identity>& identity);
 
-    AccessBook book_;
+    AccessState state_;
     std::vector<Edit> edits_;
 };
 

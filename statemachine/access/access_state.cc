@@ -7,7 +7,7 @@
 namespace gavel::statemachine {
 namespace {
 
-Ptr<Rights> built_in(std::string_view name, IdentityId id, bool is_operator) {
+Ptr<Rights> built_in_rights(std::string_view name, IdentityId id, bool is_operator) {
     std::vector<Ptr<Policy>> policies;
     if (is_operator) {
         policies.push_back(std::make_shared<const Policy>(
@@ -20,15 +20,16 @@ Ptr<Rights> built_in(std::string_view name, IdentityId id, bool is_operator) {
 
 }  // namespace
 
-Ptr<Rights> AccessBook::rights_of(const Caller& caller) const {
-    static const Ptr<Rights> unbounded = built_in(anonymous_name, anonymous_id, true);
-    if (!is_on()) return unbounded;
+Ptr<Rights> AccessState::rights_of(const Caller& caller) const {
+    static const Ptr<Rights> unrestricted = built_in_rights(anonymous_name, anonymous_id, true);
+    if (!is_on()) return unrestricted;
     switch (caller.by) {
         case Caller::By::token: {
             const auto found = tokens.find(caller.token);
             if (found == tokens.end()) return nullptr;
-            const AccessToken& shown = *found->second;
-            return shown.invites.empty() ? rights_of_name(shown.identity) : rights_of(invited_id);
+            const AccessToken& presented = *found->second;
+            return presented.invites.empty() ? rights_of_name(presented.identity)
+                                             : rights_of(invited_id);
         }
         case Caller::By::certificate:
             for (const std::string& name : caller.names) {
@@ -44,22 +45,22 @@ Ptr<Rights> AccessBook::rights_of(const Caller& caller) const {
     return rights_of(anonymous_id);
 }
 
-Ptr<Rights> AccessBook::rights_of(IdentityId id) const {
-    static const Ptr<Rights> of_socket = built_in(socket_name, socket_id, true);
-    static const Ptr<Rights> of_invited = built_in("an invitation", invited_id, false);
-    if (id == socket_id) return of_socket;
-    if (id == invited_id) return of_invited;
+Ptr<Rights> AccessState::rights_of(IdentityId id) const {
+    static const Ptr<Rights> socket_rights = built_in_rights(socket_name, socket_id, true);
+    static const Ptr<Rights> invited_rights = built_in_rights("an invitation", invited_id, false);
+    if (id == socket_id) return socket_rights;
+    if (id == invited_id) return invited_rights;
     const auto found = rights.find(id);
     return found == rights.end() ? nullptr : found->second;
 }
 
-Ptr<Rights> AccessBook::rights_of_name(std::string_view name) const {
+Ptr<Rights> AccessState::rights_of_name(std::string_view name) const {
     if (name == socket_name) return rights_of(socket_id);
     const auto found = identities.find(name);
     return found == identities.end() ? nullptr : rights_of(found->second->id);
 }
 
-Ptr<AccessToken> AccessBook::token(TokenId id) const {
+Ptr<AccessToken> AccessState::token(TokenId id) const {
     const auto found = tokens.find(id);
     return found == tokens.end() ? nullptr : found->second;
 }
@@ -69,16 +70,16 @@ bool admits(const AccessToken& invitation, std::string_view name, std::uint64_t 
            (invitation.incarnation == 0 || invitation.incarnation == incarnation);
 }
 
-const Ptr<AccessBook>& book_without_access() {
-    static const auto book = std::make_shared<const AccessBook>();
-    return book;
+const Ptr<AccessState>& disabled_access_state() {
+    static const auto state = std::make_shared<const AccessState>();
+    return state;
 }
 
-const Ptr<AccessBook>& closed_book() {
-    static const auto book = std::make_shared<const AccessBook>(
-        AccessBook{.switched = std::make_shared<const AccessSwitch>(AccessSwitch{1, 1}),
-                   .rights = {{anonymous_id, built_in(anonymous_name, anonymous_id, false)}}});
-    return book;
+const Ptr<AccessState>& closed_access_state() {
+    static const auto state = std::make_shared<const AccessState>(AccessState{
+        .switched = std::make_shared<const AccessSwitch>(AccessSwitch{1, 1}),
+        .rights = {{anonymous_id, built_in_rights(anonymous_name, anonymous_id, false)}}});
+    return state;
 }
 
 }  // namespace gavel::statemachine

@@ -15,19 +15,19 @@ inline constexpr std::string_view socket_name = "socket";
 inline constexpr std::string_view operators_policy = "operators";
 inline constexpr std::string_view everything_policy = "everything";
 
-// Identities, policies and tokens as of one revision. The state hands it out immutable, so any
-// thread may judge by it. A change makes another book, in which the Rights of all identities that
-// it does not touch are the same objects.
-struct AccessBook {
+// Holds the identities, policies and tokens as of one revision. AccessRegistry publishes it as an
+// immutable value, so any thread may use it to authorise requests. A change creates a new
+// AccessState, which shares the Rights objects of all identities that the change does not affect.
+struct AccessState {
     template <class T>
     using ByName = std::map<std::string, Ptr<T>, std::less<>>;
 
-    Ptr<AccessSwitch> switched{};  // Null: access control is off.
+    Ptr<AccessSwitch> switched{};  // This is null while access control is disabled.
     ByName<Policy> policies{};
     ByName<Identity> identities{};
     std::map<TokenId, Ptr<AccessToken>> tokens{};
 
-    // These follow from the rows above.
+    // These indexes are derived from the rows above.
     std::map<IdentityId, Ptr<Rights>> rights{};
     std::map<std::string, IdentityId, std::less<>> certificates{};
     std::optional<TimeMs> next_expiry{};
@@ -35,21 +35,22 @@ struct AccessBook {
     bool is_on() const { return switched != nullptr; }
     bool is_narrowed() const { return is_on() && switched->narrowed != 0; }
 
-    // Null: the token does not count any more. While access control is off everybody is anonymous,
-    // with an operator's rights.
+    // Returns null if the caller's token is no longer valid. While access control is disabled,
+    // every caller is anonymous and has an operator's rights.
     Ptr<Rights> rights_of(const Caller& caller) const;
-    // Null: there is no such identity.
+    // These three return null if there is no such identity or token.
     Ptr<Rights> rights_of(IdentityId id) const;
     Ptr<Rights> rights_of_name(std::string_view name) const;
     Ptr<AccessToken> token(TokenId id) const;
 };
 
-// Whether the invitation lets that directory join under that name.
+// Returns whether the invitation allows this data directory to join under this name.
 bool admits(const AccessToken& invitation, std::string_view name, std::uint64_t incarnation);
 
-// Of a state in which access control is off.
-const Ptr<AccessBook>& book_without_access();
-// Lets in nobody but an operator at the socket: for a member that does not know its state yet.
-const Ptr<AccessBook>& closed_book();
+// Returns the state in which access control is disabled.
+const Ptr<AccessState>& disabled_access_state();
+// Returns a state that admits only an operator at the Unix socket. A member uses it until it has
+// loaded its own state.
+const Ptr<AccessState>& closed_access_state();
 
 }  // namespace gavel::statemachine

@@ -11,25 +11,27 @@
 
 namespace gavel::statemachine {
 
-// Says whether a caller may do something in the state as it is. It lives for one question.
+// Decides whether a caller may execute a command in the current state. Machine creates one for each
+// decision.
 //
-// A session serves the identity that opened it, and one of anonymous serves everybody who has the
-// right to the act. Ending it acts on all that it has. An owner needs no right
-// to keep, release and end what it has.
-class Judge {
+// Only the identity that opened a session may use it. An anonymous session may be used by every
+// identity that has the permission for the operation. Ending a session counts as an operation on
+// everything that it holds. An owner needs no permission to keep alive, release or end what it
+// already has.
+class Authoriser {
 public:
-    Judge(const AccessBook& book, const Sessions& sessions, const Locks& locks, const Keys& keys,
-          Revision history_floor, FormatLevel level, const Caller& caller)
-        : book_(book),
+    Authoriser(const AccessState& access, const Sessions& sessions, const Locks& locks,
+               const Keys& keys, Revision history_floor, FormatLevel level, const Caller& caller)
+        : access_(access),
           sessions_(sessions),
           locks_(locks),
           keys_(keys),
           history_floor_(history_floor),
           level_(level),
           caller_(caller),
-          rights_(book.rights_of(caller)) {}
+          rights_(access.rights_of(caller)) {}
 
-    // Null: the caller's proof does not count.
+    // Returns null if the caller's credentials are no longer valid.
     const Ptr<Rights>& rights() const { return rights_; }
     std::optional<Denied> denial(const Command& command) const;
     std::optional<Denied> denial_of_keep_alive(SessionId session) const;
@@ -37,13 +39,13 @@ public:
 private:
     std::optional<IdentityId> owner_of(SessionId session) const;
     bool is_foreign(SessionId session) const;
-    bool has_what_it_lets_go(SessionId session, const Command& command) const;
-    bool may_decide_on(SessionId session) const;
+    bool holds_or_awaits_lock(SessionId session, const Command& command) const;
+    bool may_end(SessionId session) const;
     std::optional<Denied> denial_of_dismissal(SessionId session) const;
-    SessionId let_go_of_by(const Command& command) const;
+    SessionId releasing_session(const Command& command) const;
     bool is_invited_to(const ChangeMembers& command) const;
 
-    const AccessBook& book_;
+    const AccessState& access_;
     const Sessions& sessions_;
     const Locks& locks_;
     const Keys& keys_;

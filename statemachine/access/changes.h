@@ -6,24 +6,25 @@
 
 #include "statemachine/access/records.h"
 
-// What a ChangeAccess may do. The state machine sets ids, revisions and dates itself.
+// These are the changes that a ChangeAccess command can make. The state machine assigns identity
+// IDs, revisions and dates itself.
 namespace gavel::statemachine {
 
 struct AddToken {
     TokenId id{};
     std::string digest{};
     std::string identity{};
-    std::string invites{};  // In place of an identity.
+    std::string invites{};  // An invitation has this member name instead of an identity.
     std::string note{};
-    DurationMs ttl{};  // 0: it does not expire.
+    DurationMs ttl{};  // With 0 the token never expires.
     bool operator==(const AddToken&) const = default;
 };
 
-// Makes the policies "operators" and "everything", and the identity anonymous. Changes nothing if
-// access control is on already.
+// Creates the policies "operators" and "everything", and the identity "anonymous". It changes
+// nothing if access control is already enabled.
 struct EnableAccess {
-    bool is_closed{};  // Anonymous begins with no policy, and not with "everything".
-    std::optional<AddToken> first_operator{};  // Its identity is made, too.
+    bool is_closed{};  // If set, "anonymous" starts with no policy instead of "everything".
+    std::optional<AddToken> first_operator{};  // The token's identity is created, too.
     bool operator==(const EnableAccess&) const = default;
 };
 
@@ -39,7 +40,7 @@ struct SetIdentity {
     Identity identity{};
     bool operator==(const SetIdentity&) const = default;
 };
-// With its tokens.
+// Removes an identity and its tokens.
 struct RemoveIdentity {
     std::string name{};
     bool operator==(const RemoveIdentity&) const = default;

@@ -6,21 +6,22 @@
 
 #include "statemachine/types.h"
 
-// What access control keeps in the state, from level 3 on (docs/access.md).
+// These are the rows that access control stores from format level 3 on (docs/access.md).
 namespace gavel::statemachine {
 
-// The revision that made the identity, so a later one of that name inherits nothing.
+// An identity's ID is the revision that created it, so a later identity with the same name inherits
+// nothing.
 using IdentityId = std::uint64_t;
 inline constexpr IdentityId anonymous_id = 0;
-inline constexpr IdentityId socket_id = ~IdentityId{0};  // An operator at a Unix socket.
+inline constexpr IdentityId socket_id = ~IdentityId{0};  // This is an operator at a Unix socket.
 inline constexpr IdentityId invited_id = socket_id - 1;
 
-// Random, and no secret: it names a token in lists and logs.
+// A token's ID is random but not secret. It identifies the token in lists and logs.
 using TokenId = std::uint64_t;
 
 enum class Realm : std::uint8_t { config, locks, members };
 
-// One bit for each verb.
+// Each verb is one bit.
 using Verbs = std::uint8_t;
 namespace verb {
 inline constexpr Verbs read = 1;
@@ -35,7 +36,8 @@ inline constexpr Verbs backup = 128;
 
 struct Rule {
     Realm realm{};
-    std::string name{};  // Empty, or ending in '/': all names that begin so. Else that one name.
+    // An empty name or one that ends in '/' is a prefix. Any other name must match exactly.
+    std::string name{};
     Verbs verbs{};
     bool operator==(const Rule&) const = default;
 };
@@ -44,61 +46,62 @@ struct Policy {
     std::string name{};
     std::vector<Rule> rules{};
     bool is_operator{};
-    Revision revision{};  // Of its latest change.
+    Revision revision{};  // This is the revision of the latest change.
     bool operator==(const Policy&) const = default;
 };
 
-// How much one identity may take of what all share; 0: no bound of its own.
+// Limits one identity's use of shared resources. A value of 0 means no limit.
 struct Allowance {
     std::uint64_t sessions{};
     std::uint64_t idempotency_keys{};
-    std::uint64_t waits{};  // Places in queues.
-    // Each member counts these two by itself.
+    std::uint64_t waits{};  // This counts entries in lock queues.
+    // Each member enforces these two limits separately.
     std::uint64_t streams{};
-    std::uint64_t rate{};  // Requests in a second.
+    std::uint64_t rate{};  // This counts requests per second.
     bool operator==(const Allowance&) const = default;
 };
 
 struct Identity {
     std::string name{};
     std::vector<std::string> policies{};
-    std::vector<std::string> certificates{};  // "uri:…", "dns:…" or "cn:…"
+    std::vector<std::string> certificates{};  // Each name has the form "uri:…", "dns:…" or "cn:…".
     Allowance allowance{};
     IdentityId id{};
-    Revision revision{};  // Of its latest change.
+    Revision revision{};  // This is the revision of the latest change.
     bool operator==(const Identity&) const = default;
 };
 
-// Proves an identity, or invites one newcomer.
+// Authenticates an identity, or invites one member to join.
 struct AccessToken {
     TokenId id{};
-    std::string digest{};  // SHA-256 of its secret.
+    std::string digest{};  // This is the SHA-256 hash of the secret.
     std::string identity{};
-    std::string invites{};  // A member's name, in place of an identity.
+    std::string invites{};  // An invitation has this member name instead of an identity.
     std::string note{};
     TimeMs created_at{};
-    TimeMs expires_at{};  // By the age clock; 0: never.
-    TimeMs used_at{};     // A date; 0: not yet.
-    // The directory that joined by this invitation, and may ask again.
+    TimeMs expires_at{};  // This is a time of the age clock, or 0 for no expiry.
+    TimeMs used_at{};     // This is a date, or 0 if the token is unused.
+    // Identifies the data directory that joined with this invitation, which may repeat its request.
     std::uint64_t incarnation{};
     bool operator==(const AccessToken&) const = default;
 };
 
-// There from the moment when access control is switched on.
+// This row exists once access control has been enabled.
 struct AccessSwitch {
     Revision enabled{};
-    Revision narrowed{};  // When anonymous first lost a right; 0: it has not.
+    Revision narrowed{};  // "anonymous" first lost a right at this revision, or never if 0.
     bool operator==(const AccessSwitch&) const = default;
 };
 
-// The proof that the member which took a request has checked. Whose it is, and whether it still
-// counts, is looked up when the request takes effect.
+// Holds the credentials that the receiving member has verified. The state machine looks up their
+// identity, and whether they are still valid, when the request takes effect.
 struct Caller {
     enum class By : std::uint8_t { nothing, token, certificate, socket };
     By by{};
     TokenId token{};
-    // Of its certificate, as in Identity::certificates, the most telling first. The first one that
-    // an identity lists counts; without one the caller is anonymous.
+    // These are the certificate's names in the form of Identity::certificates, the most specific
+    // first. The first name that an identity lists decides. If none is listed, the caller is
+    // anonymous.
     std::vector<std::string> names{};
     bool operator==(const Caller&) const = default;
 

@@ -6,41 +6,41 @@
 #include <utility>
 
 #include "base/invariant.h"
-#include "statemachine/access/draft_book.h"
+#include "statemachine/access/access_draft.h"
 #include "statemachine/keys/keys.h"
 
 namespace gavel::statemachine {
 namespace {
 
-// How operators can prove themselves, apart from the socket.
-enum class OperatorsWay : std::uint8_t { none, expiring, lasting };
+// Describes the credentials that operators have, apart from the Unix socket.
+enum class OperatorCredentials : std::uint8_t { none, expiring, permanent };
 
-OperatorsWay operators_way(const AccessBook& book) {
+OperatorCredentials operator_credentials(const AccessState& state) {
     std::set<std::string_view> operators;
-    for (const auto& [id, rights] : book.rights) {
+    for (const auto& [id, rights] : state.rights) {
         if (!rights->is_operator()) continue;
-        if (!rights->identity().certificates.empty()) return OperatorsWay::lasting;
+        if (!rights->identity().certificates.empty()) return OperatorCredentials::permanent;
         operators.insert(rights->identity().name);
     }
-    OperatorsWay way = OperatorsWay::none;
-    for (const auto& [id, token] : book.tokens) {
+    OperatorCredentials credentials = OperatorCredentials::none;
+    for (const auto& [id, token] : state.tokens) {
         if (!operators.contains(token->identity)) continue;
-        if (token->expires_at == 0) return OperatorsWay::lasting;
-        way = OperatorsWay::expiring;
+        if (token->expires_at == 0) return OperatorCredentials::permanent;
+        credentials = OperatorCredentials::expiring;
     }
-    return way;
+    return credentials;
 }
 
 template <class T>
-Revision revision_in(const AccessBook::ByName<T>& table, const std::string& name) {
+Revision revision_in(const AccessState::ByName<T>& table, const std::string& name) {
     const auto found = table.find(name);
     return found == table.end() ? 0 : found->second->revision;
 }
 
-// Makes one change in a draft, or refuses it.
-struct Amendment {
+// Applies one change to a draft, or rejects it.
+struct AccessChangeVisitor {
     using Reason = AccessRefused::Reason;
-    DraftBook& draft;
+    AccessDraft& draft;
     const Step& step;
     const Limits& limits;
     const Precondition& precondition;
@@ -62,26 +62,27 @@ struct Amendment {
         if (!change.first_operator) return AccessChanged{.created = true};
 
         const Identity first{.name = change.first_operator->identity, .policies = {operators}};
-        Outcome made = (*this)(SetIdentity{first});
-        return std::holds_alternative<AccessChanged>(made) ? (*this)(*change.first_operator) : made;
+        Outcome outcome = (*this)(SetIdentity{first});
+        return std::holds_alternative<AccessChanged>(outcome) ? (*this)(*change.first_operator)
+                                                              : outcome;
     }
 
     Outcome operator()(const SetPolicy& change) const {
-        const Revision present = revision_in(draft->policies, change.policy.name);
-        if (!holds(precondition, present)) return PreconditionFailed{present};
-        if (present == 0 && draft->policies.size() >= limits.policies) {
+        const Revision current = revision_in(draft->policies, change.policy.name);
+        if (!holds(precondition, current)) return PreconditionFailed{current};
+        if (current == 0 && draft->policies.size() >= limits.policies) {
             return LimitReached{LimitReached::What::policies};
         }
         Policy policy = change.policy;
         policy.revision = step.revision;
         draft.put(std::move(policy));
-        return AccessChanged{.created = present == 0};
+        return AccessChanged{.created = current == 0};
     }
 
     Outcome operator()(const RemovePolicy& change) const {
-        const Revision present = revision_in(draft->policies, change.name);
-        if (!holds(precondition, present)) return PreconditionFailed{present};
-        if (present == 0) return AccessRefused{Reason::no_such_policy, change.name};
+        const Revision current = revision_in(draft->policies, change.name);
+        if (!holds(precondition, current)) return PreconditionFailed{current};
+        if (current == 0) return AccessRefused{Reason::no_such_policy, change.name};
         for (const auto& [name, identity] : draft->identities) {
             if (std::ranges::count(identity->policies, change.name) > 0) {
                 return AccessRefused{Reason::policy_in_use, name};
@@ -93,16 +94,16 @@ struct Amendment {
 
     Outcome operator()(const SetIdentity& change) const {
         Identity identity = change.identity;
-        const Revision present = revision_in(draft->identities, identity.name);
-        if (!holds(precondition, present)) return PreconditionFailed{present};
+        const Revision current = revision_in(draft->identities, identity.name);
+        if (!holds(precondition, current)) return PreconditionFailed{current};
         if (identity.name == socket_name ||
             (identity.name == anonymous_name && !identity.certificates.empty())) {
             return AccessRefused{Reason::built_in, identity.name};
         }
-        if (present == 0 && draft->identities.size() >= limits.identities) {
+        if (current == 0 && draft->identities.size() >= limits.identities) {
             return LimitReached{LimitReached::What::identities};
         }
-        identity.id = present == 0 ? step.revision : draft->identities.at(identity.name)->id;
+        identity.id = current == 0 ? step.revision : draft->identities.at(identity.name)->id;
         identity.revision = step.revision;
         for (const auto& policy : identity.policies) {
             if (!draft->policies.contains(policy)) {
@@ -116,19 +117,19 @@ struct Amendment {
                                  draft->rights_of(listed->second)->identity().name};
         }
         draft.put(std::move(identity));
-        return AccessChanged{.created = present == 0};
+        return AccessChanged{.created = current == 0};
     }
 
     Outcome operator()(const RemoveIdentity& change) const {
-        const Revision present = revision_in(draft->identities, change.name);
-        if (!holds(precondition, present)) return PreconditionFailed{present};
+        const Revision current = revision_in(draft->identities, change.name);
+        if (!holds(precondition, current)) return PreconditionFailed{current};
         if (change.name == anonymous_name) return AccessRefused{Reason::built_in, change.name};
-        if (present == 0) return AccessRefused{Reason::no_such_identity, change.name};
-        std::vector<TokenId> own;
+        if (current == 0) return AccessRefused{Reason::no_such_identity, change.name};
+        std::vector<TokenId> own_tokens;
         for (const auto& [id, token] : draft->tokens) {
-            if (token->identity == change.name) own.push_back(id);
+            if (token->identity == change.name) own_tokens.push_back(id);
         }
-        for (const TokenId id : own) draft.erase_token(id);
+        for (const TokenId id : own_tokens) draft.erase_token(id);
         draft.erase_identity(change.name);
         return AccessChanged{};
     }
@@ -141,12 +142,13 @@ struct Amendment {
             return AccessRefused{Reason::no_such_identity, change.identity};
         }
         if (draft->tokens.contains(change.id)) return AccessRefused{Reason::token_taken};
-        // Apart, for others than operators may invite.
+        // Invitations have their own limit, because identities other than operators may create
+        // them.
         const bool invites = !change.invites.empty();
-        const auto alike = std::ranges::count_if(draft->tokens, [invites](const auto& entry) {
+        const auto same_kind = std::ranges::count_if(draft->tokens, [invites](const auto& entry) {
             return entry.second->invites.empty() != invites;
         });
-        if (static_cast<std::size_t>(alike) >= (invites ? limits.invitations : limits.tokens)) {
+        if (static_cast<std::size_t>(same_kind) >= (invites ? limits.invitations : limits.tokens)) {
             return LimitReached{invites ? LimitReached::What::invitations
                                         : LimitReached::What::tokens};
         }
@@ -169,46 +171,47 @@ struct Amendment {
 
 }  // namespace
 
-Outcome Registry::change(Step& step, const ChangeAccess& command) {
+Outcome AccessRegistry::change(Step& step, const ChangeAccess& command) {
     using Reason = AccessRefused::Reason;
-    if (!book_->is_on() && !std::holds_alternative<EnableAccess>(command.change)) {
+    if (!state_->is_on() && !std::holds_alternative<EnableAccess>(command.change)) {
         return AccessRefused{Reason::off};
     }
-    DraftBook draft(*book_);
+    AccessDraft draft(*state_);
     Outcome outcome =
-        std::visit(Amendment{draft, step, limits_, command.precondition}, command.change);
+        std::visit(AccessChangeVisitor{draft, step, limits_, command.precondition}, command.change);
     if (!std::holds_alternative<AccessChanged>(outcome)) return outcome;
 
     const auto anonymous = draft->rights_of(anonymous_id);
     if (anonymous->is_operator()) {
         return AccessRefused{Reason::built_in, std::string(anonymous_name)};
     }
-    // Only a cluster that never had another way in may rely on its sockets.
-    const OperatorsWay way = operators_way(*draft);
-    if (way == OperatorsWay::expiring ||
-        (way == OperatorsWay::none && operators_way(*book_) != OperatorsWay::none)) {
+    // A cluster may rely on its Unix sockets alone only if its operators never had credentials.
+    const OperatorCredentials credentials = operator_credentials(*draft);
+    if (credentials == OperatorCredentials::expiring ||
+        (credentials == OperatorCredentials::none &&
+         operator_credentials(*state_) != OperatorCredentials::none)) {
         return AccessRefused{Reason::last_operator};
     }
     if (!draft->is_narrowed() && !anonymous->has_everything()) {
         draft.put(AccessSwitch{draft->switched->enabled, step.revision});
     }
-    book_ = draft.publish(step.rows);
+    state_ = draft.publish(step.rows);
     return outcome;
 }
 
-bool Registry::expire(Step& step) {
-    if (!book_->next_expiry || *book_->next_expiry > step.age_clock) return false;
-    DraftBook draft(*book_);
-    for (const auto& [id, token] : book_->tokens) {
+bool AccessRegistry::expire(Step& step) {
+    if (!state_->next_expiry || *state_->next_expiry > step.age_clock) return false;
+    AccessDraft draft(*state_);
+    for (const auto& [id, token] : state_->tokens) {
         if (token->expires_at != 0 && token->expires_at <= step.age_clock) draft.erase_token(id);
     }
-    book_ = draft.publish(step.rows);
+    state_ = draft.publish(step.rows);
     return true;
 }
 
-void Registry::note_uses(Step& step, const NoteTokenUses& command) {
+void AccessRegistry::record_token_uses(Step& step, const NoteTokenUses& command) {
     if (command.tokens.empty()) return;
-    DraftBook draft(*book_);
+    AccessDraft draft(*state_);
     for (const TokenId id : command.tokens) {
         const auto known = draft->token(id);
         if (known == nullptr) continue;
@@ -216,61 +219,62 @@ void Registry::note_uses(Step& step, const NoteTokenUses& command) {
         token.used_at = step.time;
         draft.put(std::move(token));
     }
-    book_ = draft.publish(step.rows);
+    state_ = draft.publish(step.rows);
 }
 
-void Registry::use_up(Step& step, TokenId invitation, std::uint64_t incarnation) {
-    DraftBook draft(*book_);
+void AccessRegistry::redeem_invitation(Step& step, TokenId invitation, std::uint64_t incarnation) {
+    AccessDraft draft(*state_);
     AccessToken token = *draft->token(invitation);
     token.incarnation = incarnation;
     token.used_at = step.time;
     draft.put(std::move(token));
-    book_ = draft.publish(step.rows);
+    state_ = draft.publish(step.rows);
 }
 
-void Registry::forget_invitations(Step& step, const std::vector<Member>& members) {
+void AccessRegistry::remove_spent_invitations(Step& step, const std::vector<Member>& members) {
     std::vector<TokenId> spent;
-    for (const auto& [id, token] : book_->tokens) {
+    for (const auto& [id, token] : state_->tokens) {
         if (token->incarnation == 0) continue;
-        const bool is_there = std::ranges::count(members, token->invites, &Member::name) > 0;
-        if (!is_there) spent.push_back(id);
+        const bool is_member = std::ranges::count(members, token->invites, &Member::name) > 0;
+        if (!is_member) spent.push_back(id);
     }
     if (spent.empty()) return;
-    DraftBook draft(*book_);
+    AccessDraft draft(*state_);
     for (const TokenId id : spent) draft.erase_token(id);
-    book_ = draft.publish(step.rows);
+    state_ = draft.publish(step.rows);
 }
 
-bool Registry::finish_load() {
-    DraftBook draft(std::exchange(loaded_, {}));
-    if (!draft.derive()) return false;
+bool AccessRegistry::finish_load() {
+    AccessDraft draft(std::exchange(loaded_, {}));
+    if (!draft.rebuild_indexes()) return false;
     Rows unchanged;
-    book_ = draft.publish(unchanged);
+    state_ = draft.publish(unchanged);
     return true;
 }
 
-void Registry::append_rows(std::vector<Row>& rows) const {
-    if (book_->is_on()) rows.push_back({switch_row(), book_->switched});
-    for (const auto& [name, policy] : book_->policies) rows.push_back({policy_row(name), policy});
-    for (const auto& [name, one] : book_->identities) rows.push_back({identity_row(name), one});
-    for (const auto& [id, token] : book_->tokens) rows.push_back({token_row(id), token});
+void AccessRegistry::append_rows(std::vector<Row>& rows) const {
+    if (state_->is_on()) rows.push_back({switch_row(), state_->switched});
+    for (const auto& [name, policy] : state_->policies) rows.push_back({policy_row(name), policy});
+    for (const auto& [name, row] : state_->identities) rows.push_back({identity_row(name), row});
+    for (const auto& [id, token] : state_->tokens) rows.push_back({token_row(id), token});
 }
 
-void Registry::check_invariants() const {
-    if (!book_->is_on()) return;
-    DraftBook anew(*book_);
-    invariant(anew.derive() && anew->certificates == book_->certificates,
+void AccessRegistry::check_invariants() const {
+    if (!state_->is_on()) return;
+    AccessDraft rebuilt(*state_);
+    invariant(rebuilt.rebuild_indexes() && rebuilt->certificates == state_->certificates,
               "identities, policies and tokens fit together");
-    invariant(operators_way(*book_) != OperatorsWay::expiring, "the last operator does not expire");
-    invariant(book_->is_narrowed() || book_->rights_of(anonymous_id)->has_everything(),
+    invariant(operator_credentials(*state_) != OperatorCredentials::expiring,
+              "the last operator does not expire");
+    invariant(state_->is_narrowed() || state_->rights_of(anonymous_id)->has_everything(),
               "a narrowing is noted");
 }
 
-std::vector<Row> rows_of_closed_access(Revision revision) {
+std::vector<Row> closed_access_rows(Revision revision) {
     const Limits limits;
     Rows rows;
     Step step{.revision = revision, .rows = rows};
-    Registry(limits).change(step, {.change = EnableAccess{.is_closed = true}});
+    AccessRegistry(limits).change(step, {.change = EnableAccess{.is_closed = true}});
     return rows.take_changed();
 }
 

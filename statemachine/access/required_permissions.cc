@@ -8,58 +8,61 @@
 namespace gavel::statemachine {
 namespace {
 
-// Lists every command by name, so a new one does not compile before it says what it needs.
-template <class Take>
-struct NeedsOfCommand {
-    using Kind = Need::Kind;
-    Take take;
+// Passes each permission that a command requires to `visit`. Every command is listed by name, so a
+// new one does not compile until its permissions are defined.
+template <class Visit>
+struct PermissionVisitor {
+    using Kind = Permission::Kind;
+    Visit visit;
 
-    void need(const NeedView& one) const { take(one); }
+    void require(const PermissionView& permission) const { visit(permission); }
     void key(Verbs verbs, std::string_view name, Kind kind = Kind::name) const {
-        need({kind, Realm::config, verbs, name});
+        require({kind, Realm::config, verbs, name});
     }
     void lock(Verbs verbs, std::string_view name) const {
-        need({Kind::name, Realm::locks, verbs, name});
+        require({Kind::name, Realm::locks, verbs, name});
     }
-    // Whether a token is live tells who holds the lock.
-    void token_of(const std::string& name) const { lock(verb::read | verb::acquire, name); }
-    void rests_on(const std::optional<Guard>& guard) const {
-        if (guard) token_of(guard->lock);
+    // Checking a fencing token reveals who holds the lock.
+    void read_fencing_token(const std::string& name) const {
+        lock(verb::read | verb::acquire, name);
+    }
+    void read_guard(const std::optional<Guard>& guard) const {
+        if (guard) read_fencing_token(guard->lock);
     }
     template <class Write>
-    void writes_one(const Write& command) const {
+    void write_key(const Write& command) const {
         key(verb::write, command.key);
         if (command.precondition.kind != Precondition::Kind::none) key(verb::read, command.key);
-        rests_on(command.guard);
+        read_guard(command.guard);
     }
-    void deletes_all(const std::string& name) const {
+    void delete_tree(const std::string& name) const {
         key(verb::write, name + '/', Kind::prefix);
         key(verb::write, name);
     }
 
-    void operator()(const PutKey& command) const { writes_one(command); }
-    void operator()(const DeleteKey& command) const { writes_one(command); }
+    void operator()(const PutKey& command) const { write_key(command); }
+    void operator()(const DeleteKey& command) const { write_key(command); }
     void operator()(const DeletePrefix& command) const {
-        deletes_all(command.key);
-        rests_on(command.guard);
+        delete_tree(command.key);
+        read_guard(command.guard);
     }
     void operator()(const Transact& command) const {
         for (const Compare& compare : command.compares) {
-            compare.kind == Compare::Kind::token ? token_of(compare.name)
+            compare.kind == Compare::Kind::token ? read_fencing_token(compare.name)
                                                  : key(verb::read, compare.name);
         }
         for (const auto* branch : {&command.then, &command.otherwise}) {
             for (const Operation& operation : *branch) std::visit(*this, operation);
         }
-        rests_on(command.guard);
+        read_guard(command.guard);
     }
-    // A put that fits no schema is never done. A member sends it to look for a repeat, and judges
-    // the request itself before it tells what it found.
+    // A put that failed schema validation is never executed. A member proposes it only to detect a
+    // retry, and authorises the request itself before it responds with the result.
     void operator()(const PutOperation& put) const {
         if (put.schema != no_schema) key(verb::write, put.key);
     }
     void operator()(const DeleteOperation& operation) const {
-        operation.recursive ? deletes_all(operation.key) : key(verb::write, operation.key);
+        operation.recursive ? delete_tree(operation.key) : key(verb::write, operation.key);
     }
     void operator()(const GetOperation& get) const { key(verb::read, get.key); }
     void operator()(const ConsulTransact& command) const {
@@ -78,8 +81,8 @@ struct NeedsOfCommand {
         const Kind kind = command.is_prefix ? Kind::prefix : Kind::name;
         key(verb::write, command.target, kind);
         key(verb::read, command.target, kind);
-        need({kind, Realm::config, verb::history, command.target, command.to});
-        rests_on(command.guard);
+        require({kind, Realm::config, verb::history, command.target, command.to});
+        read_guard(command.guard);
     }
     void operator()(const SetQuota& command) const {
         key(verb::quota, command.prefix, Kind::prefix);
@@ -95,54 +98,56 @@ struct NeedsOfCommand {
     void operator()(const ReleaseLock& command) const {
         lock(command.force ? verb::break_lock : verb::acquire, command.name);
     }
-    template <OneOf<OpenSession, EndSession> OfSession>
-    void operator()(const OfSession&) const {
-        need({.kind = Kind::sessions});
+    template <OneOf<OpenSession, EndSession> SessionCommand>
+    void operator()(const SessionCommand&) const {
+        require({.kind = Kind::sessions});
     }
 
-    void operator()(const ChangeMembers&) const { need({.kind = Kind::joining}); }
+    void operator()(const ChangeMembers&) const { require({.kind = Kind::joining}); }
     void operator()(const ChangeAccess& command) const {
         const auto* token = std::get_if<AddToken>(&command.change);
         const bool invites = token != nullptr && !token->invites.empty();
-        need(invites ? NeedView{Kind::name, Realm::members, verb::write} : NeedView{});
+        require(invites ? PermissionView{Kind::name, Realm::members, verb::write}
+                        : PermissionView{});
     }
-    void operator()(const ErasePast&) const { need({.kind = Kind::operators}); }
+    void operator()(const ErasePast&) const { require({.kind = Kind::operators}); }
 
-    // The cluster does these by itself, and no route leads to them.
+    // Only the cluster itself proposes these commands; no route leads to them.
     template <OneOf<LeaderStart, ExpireSession, ExpireSessions, LeaveQueue, EndLockDelay,
                     EndKeyDelays, PinMembers, RaiseLevel, NoteTokenUses>
-                  Own>
-    void operator()(const Own&) const {}
+                  InternalCommand>
+    void operator()(const InternalCommand&) const {}
 };
 
 }  // namespace
 
-Needs needs_of(const Command& command) {
-    Needs needs;
-    const auto keep = [&](const NeedView& need) {
-        needs.push_back({need.kind, need.realm, need.verbs, std::string(need.name), need.to_reach});
+Permissions required_permissions(const Command& command) {
+    Permissions permissions;
+    const auto collect = [&](const PermissionView& view) {
+        permissions.push_back(
+            {view.kind, view.realm, view.verbs, std::string(view.name), view.history_revision});
     };
-    std::visit(NeedsOfCommand<decltype(keep)>{keep}, command);
-    return needs;
+    std::visit(PermissionVisitor<decltype(collect)>{collect}, command);
+    return permissions;
 }
 
 std::optional<Denied> denial_of(const Command& command, const Rights& rights,
                                 Revision history_floor) {
     std::optional<Denied> first;
-    const auto judge = [&](const NeedView& need) {
-        if (!first) first = rights.denial(need, history_floor);
+    const auto check = [&](const PermissionView& view) {
+        if (!first) first = rights.denial(view, history_floor);
     };
-    std::visit(NeedsOfCommand<decltype(judge)>{judge}, command);
+    std::visit(PermissionVisitor<decltype(check)>{check}, command);
     return first;
 }
 
-Needs needs_of_condition(const RollBack& command) {
+Permissions condition_permissions(const RollBack& command) {
     if (!command.if_as_at) return {};
-    const auto kind = command.is_prefix ? Need::Kind::prefix : Need::Kind::name;
-    return {need_of_history(command.target, kind, *command.if_as_at)};
+    const auto kind = command.is_prefix ? Permission::Kind::prefix : Permission::Kind::name;
+    return {history_permission(command.target, kind, *command.if_as_at)};
 }
 
-Need need_of_history(std::string name, Need::Kind kind, Revision revision) {
+Permission history_permission(std::string name, Permission::Kind kind, Revision revision) {
     return {kind, Realm::config, verb::history, std::move(name), revision};
 }
 

@@ -5,17 +5,18 @@
 
 namespace gavel::statemachine {
 
-// What the policies must allow for the command, whatever the state is. Who owns the sessions that
-// it names is for Judge to say.
-Needs needs_of(const Command& command);
-// As rights.denial(needs_of(command), history_floor), without a copy of any name.
+// Returns the permissions that the command requires in any state. Authoriser also checks who owns
+// the sessions that the command names.
+Permissions required_permissions(const Command& command);
+// Equals rights.denial(required_permissions(command), history_floor), but copies no name.
 std::optional<Denied> denial_of(const Command& command, const Rights& rights,
                                 Revision history_floor);
 
-// Beside needs_of(): a rollback that is refused for its `if_as_at` names a key of that revision.
-Needs needs_of_condition(const RollBack& command);
+// Returns what a rollback requires in addition. If its `if_as_at` condition fails, the response
+// names a key of that revision.
+Permissions condition_permissions(const RollBack& command);
 
-// To read one key, or all with a prefix, as they were at a revision.
-Need need_of_history(std::string name, Need::Kind kind, Revision revision);
+// Returns the permission to read a key, or all keys with a prefix, as they were at a revision.
+Permission history_permission(std::string name, Permission::Kind kind, Revision revision);
 
 }  // namespace gavel::statemachine

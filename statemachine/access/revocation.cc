@@ -6,49 +6,54 @@
 
 namespace gavel::statemachine {
 
-bool may_keep(const Rights& rights, SessionId session, const Locks& locks, const Keys& keys) {
+bool may_keep_session(const Rights& rights, SessionId session, const Locks& locks,
+                      const Keys& keys) {
     const auto may_hold = [&](const auto& held) {
         return rights.allows(Realm::locks, verb::acquire, held.first);
     };
     const auto may_write = [&](std::string_view key) {
         return rights.allows(Realm::config, verb::write, key);
     };
-    return rights.allows({.kind = Need::Kind::sessions}) &&
+    return rights.allows({.kind = Permission::Kind::sessions}) &&
            std::ranges::all_of(locks.claim_of(session).held, may_hold) &&
            std::ranges::all_of(keys.names_of(session), may_write);
 }
 
-bool may_go_on(const AccessBook& book, const Waiter& waiter) {
-    const auto rights = book.rights_of(waiter.caller);
+bool may_keep_waiting(const AccessState& access, const Waiter& waiter) {
+    const auto rights = access.rights_of(waiter.caller);
     return rights != nullptr &&
            (rights->id() == waiter.identity || waiter.identity == anonymous_id) &&
            rights->allows(Realm::locks, verb::acquire, waiter.lock);
 }
 
-std::vector<SessionId> outlawed_sessions(const AccessBook& before, const AccessBook& after,
-                                         const AccessChange& change, const Sessions& sessions,
-                                         const Locks& locks, const Keys& keys) {
-    // A session does not know which proof opened it.
-    Ptr<Rights> of_lost_proof;
+std::vector<SessionId> revoked_sessions(const AccessState& before, const AccessState& after,
+                                        const AccessChange& change, const Sessions& sessions,
+                                        const Locks& locks, const Keys& keys) {
+    // A session does not record which credential opened it, so all sessions of the identity are
+    // revoked.
+    Ptr<Rights> lost_credential;
     if (const auto* removed = std::get_if<RemoveToken>(&change)) {
-        of_lost_proof = before.rights_of({.by = Caller::By::token, .token = removed->id});
+        lost_credential = before.rights_of({.by = Caller::By::token, .token = removed->id});
     }
     if (const auto* set = std::get_if<SetIdentity>(&change)) {
-        const auto had = before.rights_of_name(set->identity.name);
-        const auto is_gone = [&](const auto& name) { return !after.certificates.contains(name); };
-        if (had && std::ranges::any_of(had->identity().certificates, is_gone)) of_lost_proof = had;
+        const auto old_rights = before.rights_of_name(set->identity.name);
+        const auto is_removed = [&](const auto& name) {
+            return !after.certificates.contains(name);
+        };
+        if (old_rights && std::ranges::any_of(old_rights->identity().certificates, is_removed))
+            lost_credential = old_rights;
     }
-    std::vector<SessionId> outlawed;
+    std::vector<SessionId> revoked;
     for (const auto& [id, session] : sessions.all()) {
-        const auto had = before.rights_of(session->owner);
-        if (had == nullptr) continue;
-        const auto has = after.rights_of(session->owner);
-        if (has == nullptr || had == of_lost_proof ||
-            (has != had && !may_keep(*has, id, locks, keys))) {
-            outlawed.push_back(id);
+        const auto old_rights = before.rights_of(session->owner);
+        if (old_rights == nullptr) continue;
+        const auto new_rights = after.rights_of(session->owner);
+        if (new_rights == nullptr || old_rights == lost_credential ||
+            (new_rights != old_rights && !may_keep_session(*new_rights, id, locks, keys))) {
+            revoked.push_back(id);
         }
     }
-    return outlawed;
+    return revoked;
 }
 
 }  // namespace gavel::statemachine

@@ -8,20 +8,21 @@
 #include "statemachine/locks/locks.h"
 #include "statemachine/sessions.h"
 
-// What a change of access leaves without a right.
+// These functions find the sessions and lock waits that a change of access control revokes.
 namespace gavel::statemachine {
 
-// Whether these rights could have opened the session, and got its locks and keys.
-bool may_keep(const Rights& rights, SessionId session, const Locks& locks, const Keys& keys);
+// Returns whether these rights would allow opening the session and obtaining its locks and keys.
+bool may_keep_session(const Rights& rights, SessionId session, const Locks& locks,
+                      const Keys& keys);
 
-// Whether the wait may still become a grant.
-bool may_go_on(const AccessBook& book, const Waiter& waiter);
+// Returns whether the waiter may still be granted its lock.
+bool may_keep_waiting(const AccessState& access, const Waiter& waiter);
 
-// The sessions that `now` ends, in order. Those of a removed identity, token or certificate go. So
-// does a session of an identity whose rights have changed, if it has a lock or a key that it could
-// not get again, or could not be opened again.
-std::vector<SessionId> outlawed_sessions(const AccessBook& before, const AccessBook& after,
-                                         const AccessChange& change, const Sessions& sessions,
-                                         const Locks& locks, const Keys& keys);
+// Returns the sessions that a change with ChangeAccess::now ends, in order of their IDs. These are
+// the sessions of an identity that was removed or that lost a token or certificate. If an
+// identity's rights have changed, they also include each session that may_keep_session() rejects.
+std::vector<SessionId> revoked_sessions(const AccessState& before, const AccessState& after,
+                                        const AccessChange& change, const Sessions& sessions,
+                                        const Locks& locks, const Keys& keys);
 
 }  // namespace gavel::statemachine

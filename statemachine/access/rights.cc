@@ -6,56 +6,58 @@
 namespace gavel::statemachine {
 namespace {
 
-bool names_a_prefix(const Rule& rule) { return rule.name.empty() || rule.name.ends_with('/'); }
+bool is_prefix_rule(const Rule& rule) { return rule.name.empty() || rule.name.ends_with('/'); }
 
 bool has_verb(const Rule& rule, Realm realm, Verbs verbs) {
     return rule.realm == realm && (rule.verbs & verbs) != 0;
 }
 
 bool covers_all(const Rule& rule, std::string_view prefix) {
-    return names_a_prefix(rule) && prefix.starts_with(rule.name);
+    return is_prefix_rule(rule) && prefix.starts_with(rule.name);
 }
 
 bool covers(const Rule& rule, std::string_view name) {
     return covers_all(rule, name) || rule.name == name;
 }
 
-NeedView view_of(const Need& need) {
-    return {need.kind, need.realm, need.verbs, need.name, need.to_reach};
+PermissionView view_of(const Permission& permission) {
+    return {permission.kind, permission.realm, permission.verbs, permission.name,
+            permission.history_revision};
 }
 
-bool meets(const Rule& rule, const NeedView& need) {
-    const bool has_it = has_verb(rule, need.realm, need.verbs);
-    switch (need.kind) {
-        case Need::Kind::name:
-            return has_it && covers(rule, need.name);
-        case Need::Kind::prefix:
-            return has_it && covers_all(rule, need.name);
-        case Need::Kind::some:
-            return has_it && (covers_all(rule, need.name) || rule.name.starts_with(need.name));
-        case Need::Kind::sessions:
+bool grants(const Rule& rule, const PermissionView& permission) {
+    const bool verb_matches = has_verb(rule, permission.realm, permission.verbs);
+    switch (permission.kind) {
+        case Permission::Kind::name:
+            return verb_matches && covers(rule, permission.name);
+        case Permission::Kind::prefix:
+            return verb_matches && covers_all(rule, permission.name);
+        case Permission::Kind::some:
+            return verb_matches &&
+                   (covers_all(rule, permission.name) || rule.name.starts_with(permission.name));
+        case Permission::Kind::sessions:
             return has_verb(rule, Realm::locks, verb::acquire) ||
                    has_verb(rule, Realm::config, verb::write);
-        case Need::Kind::joining:
+        case Permission::Kind::joining:
             return has_verb(rule, Realm::members, verb::write);
-        case Need::Kind::operators:
+        case Permission::Kind::operators:
             break;
     }
     return false;
 }
 
-Denied lack_of(const NeedView& need) {
+Denied denial_for(const PermissionView& permission) {
     using Why = Denied::Why;
-    if (need.kind == Need::Kind::operators) return {.why = Why::not_operator};
-    if (need.kind == Need::Kind::sessions) return {.why = Why::no_sessions};
-    if (need.kind == Need::Kind::joining) {
+    if (permission.kind == Permission::Kind::operators) return {.why = Why::not_operator};
+    if (permission.kind == Permission::Kind::sessions) return {.why = Why::no_sessions};
+    if (permission.kind == Permission::Kind::joining) {
         return {.why = Why::no_right, .realm = Realm::members, .verbs = verb::write};
     }
     return {.why = Why::no_right,
-            .realm = need.realm,
-            .verbs = need.verbs,
-            .name = std::string(need.name),
-            .is_prefix = need.kind != Need::Kind::name};
+            .realm = permission.realm,
+            .verbs = permission.verbs,
+            .name = std::string(permission.name),
+            .is_prefix = permission.kind != Permission::Kind::name};
 }
 
 }  // namespace
@@ -78,11 +80,11 @@ Rights::Rights(Ptr<Identity> identity, std::vector<Ptr<Policy>> policies)
       policies_(std::move(policies)),
       is_operator_(std::ranges::any_of(policies_, &Policy::is_operator)) {}
 
-template <class Fits>
-std::optional<Rights::Grant> Rights::find(Fits fits) const {
+template <class Predicate>
+std::optional<Rights::Grant> Rights::find(Predicate matches) const {
     for (const auto& policy : policies_) {
         if (policy->is_operator) return Grant{policy.get(), nullptr};
-        const auto rule = std::ranges::find_if(policy->rules, fits);
+        const auto rule = std::ranges::find_if(policy->rules, matches);
         if (rule != policy->rules.end()) return Grant{policy.get(), &*rule};
     }
     return std::nullopt;
@@ -96,68 +98,72 @@ Revision Rights::revision() const {
 
 bool Rights::has_everything() const {
     for (const Realm realm : {Realm::config, Realm::locks, Realm::members}) {
-        for (unsigned one = 1; one <= verb::backup; one *= 2) {
-            const auto verbs = static_cast<Verbs>(one & verbs_of(realm));
+        for (unsigned bit = 1; bit <= verb::backup; bit *= 2) {
+            const auto verbs = static_cast<Verbs>(bit & verbs_of(realm));
             if (verbs != 0 && !allows_all(realm, verbs, {})) return false;
         }
     }
     return true;
 }
 
-std::optional<Rights::Grant> Rights::grant_of(const Need& need) const {
-    return find([&](const Rule& rule) { return meets(rule, view_of(need)); });
+std::optional<Rights::Grant> Rights::grant_of(const Permission& permission) const {
+    return find([&](const Rule& rule) { return grants(rule, view_of(permission)); });
 }
 
-bool Rights::has(const NeedView& need) const {
-    if (need.kind == Need::Kind::joining && id() == invited_id) return true;
-    return find([&](const Rule& rule) { return meets(rule, need); }).has_value();
+bool Rights::has(const PermissionView& permission) const {
+    if (permission.kind == Permission::Kind::joining && id() == invited_id) return true;
+    return find([&](const Rule& rule) { return grants(rule, permission); }).has_value();
 }
 
-bool Rights::allows(const Need& need) const { return has(view_of(need)); }
+bool Rights::allows(const Permission& permission) const { return has(view_of(permission)); }
 
 bool Rights::allows(Realm realm, Verbs verbs, std::string_view name) const {
-    const auto fits = [&](const Rule& rule) {
+    const auto matches = [&](const Rule& rule) {
         return has_verb(rule, realm, verbs) && covers(rule, name);
     };
-    return find(fits).has_value();
+    return find(matches).has_value();
 }
 
 bool Rights::allows_all(Realm realm, Verbs verbs, std::string_view prefix) const {
-    const auto fits = [&](const Rule& rule) {
+    const auto matches = [&](const Rule& rule) {
         return has_verb(rule, realm, verbs) && covers_all(rule, prefix);
     };
-    return find(fits).has_value();
+    return find(matches).has_value();
 }
 
-std::optional<Denied> Rights::denial(const NeedView& need, Revision history_floor) const {
-    if ((need.to_reach && *need.to_reach >= history_floor) || has(need)) return std::nullopt;
-    return lack_of(need);
+std::optional<Denied> Rights::denial(const PermissionView& permission,
+                                     Revision history_floor) const {
+    if ((permission.history_revision && *permission.history_revision >= history_floor) ||
+        has(permission))
+        return std::nullopt;
+    return denial_for(permission);
 }
 
-std::optional<Denied> Rights::denial(std::span<const Need> needs, Revision history_floor) const {
-    for (const Need& need : needs) {
-        if (auto denied = denial(view_of(need), history_floor)) return denied;
+std::optional<Denied> Rights::denial(std::span<const Permission> permissions,
+                                     Revision history_floor) const {
+    for (const Permission& permission : permissions) {
+        if (auto denied = denial(view_of(permission), history_floor)) return denied;
     }
     return std::nullopt;
 }
 
 std::vector<NameRange> Rights::scope(Realm realm, Verbs verbs, std::string_view prefix) const {
     if (allows_all(realm, verbs, prefix)) return {{std::string(prefix), true}};
-    std::vector<const Rule*> below;
+    std::vector<const Rule*> rules_below;
     for (const auto& policy : policies_) {
         for (const Rule& rule : policy->rules) {
             if (has_verb(rule, realm, verbs) && rule.name.starts_with(prefix)) {
-                below.push_back(&rule);
+                rules_below.push_back(&rule);
             }
         }
     }
-    // What a prefix covers then stands right behind it.
-    std::ranges::sort(below, {}, &Rule::name);
+    // After sorting, the names that a prefix covers directly follow it.
+    std::ranges::sort(rules_below, {}, &Rule::name);
     std::vector<NameRange> ranges;
     const Rule* last = nullptr;
-    for (const Rule* rule : below) {
+    for (const Rule* rule : rules_below) {
         if (last != nullptr && covers(*last, rule->name)) continue;
-        ranges.push_back({rule->name, names_a_prefix(*rule)});
+        ranges.push_back({rule->name, is_prefix_rule(*rule)});
         last = rule;
     }
     return ranges;

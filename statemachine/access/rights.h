@@ -11,45 +11,47 @@
 
 namespace gavel::statemachine {
 
-// One name, or all names that begin with a text.
+// Selects one name, or all names with a prefix.
 struct NameRange {
     std::string text{};
     bool is_prefix{};
     auto operator<=>(const NameRange&) const = default;
 };
 
-// One thing that a request must be allowed.
-struct Need {
+// Describes one permission that a request requires.
+struct Permission {
     enum class Kind : std::uint8_t {
         operators,
         name,
-        prefix,    // Every name that begins with it.
-        some,      // At least one such name.
-        sessions,  // Anything that a session is good for.
-        joining    // To change the members, or an invitation.
+        prefix,    // Requires the verb on every name with this prefix.
+        some,      // Requires the verb on at least one name with this prefix.
+        sessions,  // Requires any verb for which a session is useful.
+        joining    // Requires the right to change the members, or an invitation.
     };
     Kind kind{};
     Realm realm{};
-    Verbs verbs{};  // Any one of them will do.
+    Verbs verbs{};  // Any one of these verbs is sufficient.
     std::string name{};
-    // Set: it is needed only if watches can no longer resume from that revision.
-    std::optional<Revision> to_reach{};
+    // If this is set, the permission is required only when watches can no longer resume from this
+    // revision.
+    std::optional<Revision> history_revision{};
 };
-using Needs = std::vector<Need>;
+using Permissions = std::vector<Permission>;
 
-// The same, with a name that lives elsewhere.
-struct NeedView {
-    Need::Kind kind{};
+// A PermissionView is a Permission that does not own its name.
+struct PermissionView {
+    Permission::Kind kind{};
     Realm realm{};
     Verbs verbs{};
     std::string_view name{};
-    std::optional<Revision> to_reach{};
+    std::optional<Revision> history_revision{};
 };
 
-// The verbs that a rule of that realm may have.
+// Returns the verbs that a rule of this realm may have.
 Verbs verbs_of(Realm realm);
 
-// What one identity may do. Immutable; the book makes another one when that changes.
+// Holds what one identity may do. It is immutable, so any thread may use it. A change of the
+// identity or its policies creates a new object.
 class Rights {
 public:
     Rights(Ptr<Identity> identity, std::vector<Ptr<Policy>> policies);
@@ -57,30 +59,33 @@ public:
     const Identity& identity() const { return *identity_; }
     IdentityId id() const { return identity_->id; }
     bool is_operator() const { return is_operator_; }
-    // Every verb on every name, as before access control.
+    // Returns whether every verb is allowed on every name, as it is without access control.
     bool has_everything() const;
-    Revision revision() const;  // Of the latest change of the identity or of one of its policies.
+    // Returns the revision of the latest change to the identity or one of its policies.
+    Revision revision() const;
 
     struct Grant {
         const Policy* policy{};
-        const Rule* rule{};  // Null: the policy is an operator's.
+        const Rule* rule{};  // This is null for an operator's policy.
     };
-    // None: no rule allows it.
-    std::optional<Grant> grant_of(const Need& need) const;
-    bool allows(const Need& need) const;
+    // Returns nothing if no rule grants the permission.
+    std::optional<Grant> grant_of(const Permission& permission) const;
+    bool allows(const Permission& permission) const;
     bool allows(Realm realm, Verbs verbs, std::string_view name) const;
     bool allows_all(Realm realm, Verbs verbs, std::string_view prefix) const;
-    std::optional<Denied> denial(const NeedView& need, Revision history_floor) const;
-    // The first need that is not met. Watches can resume from `history_floor`.
-    std::optional<Denied> denial(std::span<const Need> needs, Revision history_floor) const;
+    std::optional<Denied> denial(const PermissionView& permission, Revision history_floor) const;
+    // Reports the first missing permission. Watches can resume from `history_floor`.
+    std::optional<Denied> denial(std::span<const Permission> permissions,
+                                 Revision history_floor) const;
 
-    // The part of all names with the prefix that has one of the verbs: in order, none twice.
+    // Returns the ranges under `prefix` in which one of the verbs is allowed. They are sorted and
+    // do not overlap.
     std::vector<NameRange> scope(Realm realm, Verbs verbs, std::string_view prefix) const;
 
 private:
-    bool has(const NeedView& need) const;
-    template <class Fits>
-    std::optional<Grant> find(Fits fits) const;
+    bool has(const PermissionView& permission) const;
+    template <class Predicate>
+    std::optional<Grant> find(Predicate matches) const;
 
     Ptr<Identity> identity_;
     std::vector<Ptr<Policy>> policies_;

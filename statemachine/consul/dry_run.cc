@@ -7,79 +7,84 @@
 namespace gavel::statemachine {
 namespace {
 
-// Tries the operations one after the other. It goes on behind one that fails, as Consul does.
-class ConsulAttempt {
+// Evaluates the operations in order. Like Consul, it continues after an operation fails.
+class ConsulEvaluator {
 public:
     using Verb = ConsulOperation::Verb;
     using Verdict = ConsulTransacted::Verdict;
     using Judged = ConsulTransacted::Judged;
 
-    ConsulAttempt(const Step& step, const ConsulTables& tables)
+    ConsulEvaluator(const Step& step, const ConsulTables& tables)
         : step_(step), tables_(tables), limits_(tables.keys.limits()), draft_(tables.keys, step) {}
 
-    ConsulTrial run(const ConsulTransact& command) {
+    ConsulDryRun run(const ConsulTransact& command) {
         ConsulTransacted outcome;
-        for (const auto& one : command.operations) outcome.operations.push_back({first_look(one)});
+        for (const auto& operation : command.operations)
+            outcome.operations.push_back({precheck(operation)});
         if (!outcome.succeeded()) return {outcome};
 
         outcome.operations.clear();
-        for (const auto& one : command.operations) {
-            outcome.operations.push_back(judge(one));
+        for (const auto& operation : command.operations) {
+            outcome.operations.push_back(evaluate(operation));
             if (draft_.deletes_too_many()) return {TooMuch{TooMuch::What::keys_deleted}};
-            if (bytes_got_ > limits_.got_at_once) return {TooMuch{TooMuch::What::bytes_got}};
+            if (bytes_read_ > limits_.got_at_once) return {TooMuch{TooMuch::What::bytes_got}};
         }
         if (!outcome.succeeded()) return {outcome};
 
-        if (may_delay_more_ && tables_.delays.size() >= limits_.locks_held)
+        if (may_add_delay_ && tables_.delays.size() >= limits_.locks_held)
             return {LimitReached{LimitReached::What::locks}};
         auto changes = draft_.changes();
         if (auto refused = tables_.keys.refusal(step_, changes)) return {*std::move(refused)};
-        return {outcome, std::move(changes), std::move(told_)};
+        return {outcome, std::move(changes), std::move(results_)};
     }
 
 private:
-    // Each name of a tree counts as so many bytes, so that one bound holds for empty values, too.
+    // Each key of a tree counts as this many extra bytes, so that the limit also bounds empty
+    // values.
     static constexpr std::uint64_t name_bytes = 128;
 
-    // Consul's leader looks at these before it proposes, so they hide all other failures.
-    Verdict first_look(const ConsulOperation& one) const {
-        if (one.key.empty() && one.verb != Verb::remove_tree && one.verb != Verb::prune)
+    // Consul's leader makes these checks before it proposes, so they hide all other failures.
+    Verdict precheck(const ConsulOperation& operation) const {
+        if (operation.key.empty() && operation.verb != Verb::remove_tree &&
+            operation.verb != Verb::prune)
             return Verdict::no_key;
-        const bool is_delayed = one.verb == Verb::lock && tables_.delays.covers(one.key);
+        const bool is_delayed =
+            operation.verb == Verb::lock && tables_.delays.covers(operation.key);
         return is_delayed ? Verdict::delayed : Verdict::done;
     }
 
-    Judged judge(const ConsulOperation& one) {
-        const Ptr<KeyValue> key = one.names_a_tree() ? nullptr : draft_.find(one.key);
+    Judged evaluate(const ConsulOperation& operation) {
+        const Ptr<KeyValue> key = operation.names_a_tree() ? nullptr : draft_.find(operation.key);
         const Revision revision = key ? key->modified : 0;
         const SessionId holder = key ? key->marks.holder : 0;
-        switch (one.verb) {
+        switch (operation.verb) {
             case Verb::cas:
-                if (revision != one.index) return {Verdict::stale, revision};
+                if (revision != operation.index) return {Verdict::stale, revision};
                 [[fallthrough]];
             case Verb::set:
-                return put(one, key, {.flags = one.flags, .holder = holder});
+                return put(operation, key, {.flags = operation.flags, .holder = holder});
             case Verb::lock:
-                return lock(one, key);
+                return lock(operation, key);
             case Verb::unlock:
-                if (holder != one.session || !tables_.sessions.contains(holder))
+                if (holder != operation.session || !tables_.sessions.contains(holder))
                     return {Verdict::not_holder, holder};
-                return put(one, key, {.flags = one.flags, .lock_index = key->marks.lock_index});
+                return put(operation, key,
+                           {.flags = operation.flags, .lock_index = key->marks.lock_index});
             case Verb::remove_cas:
-                if (key && revision != one.index) return {Verdict::stale, revision};
+                if (key && revision != operation.index) return {Verdict::stale, revision};
                 [[fallthrough]];
             case Verb::remove:
-                draft_.remove(one.key);
+                draft_.remove(operation.key);
                 return {};
             case Verb::remove_tree:
             case Verb::prune:
-                return remove_tree(one);
+                return remove_tree(operation);
             case Verb::get_tree:
-                return get_tree(one.key);
+                return get_tree(operation.key);
             case Verb::get:
             case Verb::check_index:
             case Verb::check_session:
-                return key ? check(one, key) : Judged{Verdict::absent};
+                return key ? check(operation, key) : Judged{Verdict::absent};
             case Verb::check_absent:
                 return {key ? Verdict::present : Verdict::done};
             case Verb::unknown:
@@ -88,57 +93,61 @@ private:
         return {Verdict::unknown_verb};
     }
 
-    // A put that changes nothing wakes nobody.
-    Judged put(const ConsulOperation& one, const Ptr<KeyValue>& key, const KeyMarks& marks) {
-        if (key && key->marks == marks && key->value == one.value && key->session == 0)
-            return tell(key);
-        return tell(draft_.put({one.key, one.value, one.content_type, 0, one.schema}, marks));
+    // A put that changes nothing creates no event, so it wakes no watcher.
+    Judged put(const ConsulOperation& operation, const Ptr<KeyValue>& key, const KeyMarks& marks) {
+        if (key && key->marks == marks && key->value == operation.value && key->session == 0)
+            return add_result(key);
+        return add_result(draft_.put(
+            {operation.key, operation.value, operation.content_type, 0, operation.schema}, marks));
     }
 
-    Judged lock(const ConsulOperation& one, const Ptr<KeyValue>& key) {
-        const auto session = tables_.sessions.find(one.session);
+    Judged lock(const ConsulOperation& operation, const Ptr<KeyValue>& key) {
+        const auto session = tables_.sessions.find(operation.session);
         if (!session || !session->consul || session->dismissed != 0) return {Verdict::no_session};
         const KeyMarks before = key ? key->marks : KeyMarks{};
-        const bool is_new = before.holder != one.session;
+        const bool is_new = before.holder != operation.session;
         if (is_new && before.holder != 0) return {Verdict::not_holder, before.holder};
-        may_delay_more_ = may_delay_more_ || (is_new && session->lock_delay > 0);
-        return put(one, key, {one.flags, before.lock_index + (is_new ? 1 : 0), one.session});
+        may_add_delay_ = may_add_delay_ || (is_new && session->lock_delay > 0);
+        return put(operation, key,
+                   {operation.flags, before.lock_index + (is_new ? 1 : 0), operation.session});
     }
 
-    Judged check(const ConsulOperation& one, const Ptr<KeyValue>& key) {
-        if (one.verb == Verb::check_index && key->modified != one.index)
+    Judged check(const ConsulOperation& operation, const Ptr<KeyValue>& key) {
+        if (operation.verb == Verb::check_index && key->modified != operation.index)
             return {Verdict::stale, key->modified};
-        // The keys of a session that has ended may take several commands to be freed.
+        // Releasing the keys of an ended session may take several commands.
         const SessionId holder =
             tables_.sessions.contains(key->marks.holder) ? key->marks.holder : 0;
-        if (one.verb == Verb::check_session && holder != one.session)
+        if (operation.verb == Verb::check_session && holder != operation.session)
             return {Verdict::not_holder, holder};
-        if (one.verb == Verb::get) bytes_got_ += key->value.size();
-        return tell(key);
+        if (operation.verb == Verb::get) bytes_read_ += key->value.size();
+        return add_result(key);
     }
 
-    Judged remove_tree(const ConsulOperation& one) {
-        auto names = draft_.names_with(one.key, limits_.deleted_at_once + 1);
-        const bool leaves_some = one.verb == Verb::prune && names.size() > limits_.deleted_at_once;
-        if (leaves_some) names.resize(limits_.deleted_at_once);
+    Judged remove_tree(const ConsulOperation& operation) {
+        auto names = draft_.names_with(operation.key, limits_.deleted_at_once + 1);
+        const bool has_more =
+            operation.verb == Verb::prune && names.size() > limits_.deleted_at_once;
+        if (has_more) names.resize(limits_.deleted_at_once);
         for (const auto& name : names) draft_.remove(name);
-        return {Verdict::done, leaves_some ? 1U : 0U};
+        return {Verdict::done, has_more ? 1U : 0U};
     }
 
     Judged get_tree(const std::string& prefix) {
-        auto names = draft_.names_with(prefix, (limits_.got_at_once - bytes_got_) / name_bytes + 1);
+        auto names =
+            draft_.names_with(prefix, (limits_.got_at_once - bytes_read_) / name_bytes + 1);
         std::ranges::sort(names);
-        Judged judged;
+        Judged result;
         for (const auto& name : names) {
             const auto key = draft_.find(name);
-            bytes_got_ += name_bytes + name.size() + (key ? key->value.size() : 0);
-            if (key) judged.number += tell(key).number;
+            bytes_read_ += name_bytes + name.size() + (key ? key->value.size() : 0);
+            if (key) result.number += add_result(key).number;
         }
-        return judged;
+        return result;
     }
 
-    Judged tell(Ptr<KeyValue> key) {
-        told_.push_back(std::move(key));
+    Judged add_result(Ptr<KeyValue> key) {
+        results_.push_back(std::move(key));
         return {Verdict::done, 1};
     }
 
@@ -146,15 +155,15 @@ private:
     const ConsulTables& tables_;
     const Limits& limits_;
     Draft draft_;
-    std::vector<Ptr<KeyValue>> told_;
-    std::uint64_t bytes_got_{};
-    bool may_delay_more_{};
+    std::vector<Ptr<KeyValue>> results_;
+    std::uint64_t bytes_read_{};
+    bool may_add_delay_{};
 };
 
 }  // namespace
 
-ConsulTrial try_out(const Step& step, const ConsulTransact& command, const ConsulTables& tables) {
-    return ConsulAttempt(step, tables).run(command);
+ConsulDryRun dry_run(const Step& step, const ConsulTransact& command, const ConsulTables& tables) {
+    return ConsulEvaluator(step, tables).run(command);
 }
 
 }  // namespace gavel::statemachine

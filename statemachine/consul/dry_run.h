@@ -8,12 +8,12 @@
 
 namespace gavel::statemachine {
 
-// What a transaction of Consul's API would do. Nothing of it is made yet.
-struct ConsulTrial {
+// Describes what a Consul transaction would do. A dry run does not change the state.
+struct ConsulDryRun {
     Outcome outcome{};
-    // Both are empty unless all operations succeed.
+    // Both lists are empty unless all operations succeed.
     std::vector<KeyChange> changes{};
-    std::vector<Ptr<KeyValue>> told{};
+    std::vector<Ptr<KeyValue>> results{};
 };
 
 struct ConsulTables {
@@ -22,6 +22,6 @@ struct ConsulTables {
     const KeyDelays& delays;
 };
 
-ConsulTrial try_out(const Step& step, const ConsulTransact& command, const ConsulTables& tables);
+ConsulDryRun dry_run(const Step& step, const ConsulTransact& command, const ConsulTables& tables);
 
 }  // namespace gavel::statemachine

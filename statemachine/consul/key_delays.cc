@@ -14,9 +14,9 @@ void KeyDelays::begin(Step& step, const std::string& key, DurationMs delay) {
 }
 
 void KeyDelays::end(Step& step, const EndKeyDelays& command) {
-    const auto over = by_end_.extract(command);
-    if (over.empty()) return;
-    for (const Ptr<KeyDelay>& delay : over.mapped()) {
+    const auto ended = by_end_.extract(command);
+    if (ended.empty()) return;
+    for (const Ptr<KeyDelay>& delay : ended.mapped()) {
         step.rows.erase(delay_row(delay->key), row_hash(delay_row(delay->key), delay));
         by_key_.erase(delay->key);
     }

@@ -9,8 +9,8 @@
 
 namespace gavel::statemachine {
 
-// The lock-delays of Consul's keys. The leader times them from their execution: only then can a
-// holder see its loss.
+// Holds the lock-delays of Consul keys. Machine owns it. The leader times each delay from the
+// execution of the command that began it, because only then can the holder notice its loss.
 class KeyDelays {
 public:
     void begin(Step& step, const std::string& key, DurationMs delay);
@@ -25,7 +25,7 @@ public:
     void check_invariants() const;
 
 private:
-    // The rows own the names.
+    // The keys of this map point into the rows.
     std::map<std::string_view, Ptr<KeyDelay>> by_key_;
     std::map<EndKeyDelays, std::vector<Ptr<KeyDelay>>> by_end_;
 };

@@ -11,11 +11,11 @@
 
 namespace gavel::statemachine {
 
-// Finds a handle by the name that `NameOf` reads from it. A search in a tree of a million names
-// waits for memory some twenty times, and this one about four times.
+// A hash index that finds a handle by the name that `NameOf` reads from it. With a million names, a
+// lookup has about four cache misses, compared with about twenty in a tree.
 //
-// Nobody can walk it, so its order decides nothing. That order differs from run to run, for
-// clients choose the names and could else choose them to collide.
+// The hash seed differs between runs, because clients choose the names and could otherwise make
+// them collide. The index cannot be iterated, so its order never affects a result.
 template <class Handle, class NameOf>
 class NameIndex {
 public:
@@ -26,66 +26,69 @@ public:
     NameIndex& operator=(const NameIndex&) = delete;
     ~NameIndex() = default;
 
-    // Null: there is none. Valid until the next change.
+    // Returns null if the name is absent. The pointer is valid until the next change.
     const Handle* find(std::string_view name) const {
-        const Sought sought = seek(name);
-        const Shard& shard = shards_[sought.shard()];
-        const auto at = shard.find(sought);
+        const Lookup lookup = lookup_for(name);
+        const Shard& shard = shards_[lookup.shard()];
+        const auto at = shard.find(lookup);
         return at == shard.end() ? nullptr : &*at;
     }
 
-    // Mostly what find() gives, but it reads no name and so waits less. Only for fetching ahead.
+    // Usually returns the same as find(), but compares no names and so has fewer cache misses. Use
+    // it only for prefetching.
     const Handle* guess(std::string_view name) const {
-        const Sought sought = seek(name);
-        const Shard& shard = shards_[sought.shard()];
-        const auto at = shard.find(Guessed{sought});
+        const Lookup lookup = lookup_for(name);
+        const Shard& shard = shards_[lookup.shard()];
+        const auto at = shard.find(HashOnlyLookup{lookup});
         return at == shard.end() ? nullptr : &*at;
     }
 
-    // Its name must be new, and stay the same until it is erased.
+    // The handle's name must be new, and must not change until it is erased.
     void insert(Handle handle) {
-        Shard& shard = shards_[seek(NameOf{}(handle)).shard()];
+        Shard& shard = shards_[lookup_for(NameOf{}(handle)).shard()];
         shard.insert(std::move(handle));
         ++size_;
     }
 
-    // The name may be the handle's own.
+    // `name` may point into the handle that is erased.
     void erase(std::string_view name) {
-        const Sought sought = seek(name);
-        size_ -= shards_[sought.shard()].erase(sought);
+        const Lookup lookup = lookup_for(name);
+        size_ -= shards_[lookup.shard()].erase(lookup);
     }
 
     std::size_t size() const { return size_; }
 
 private:
-    // A table that grows reads all its names anew, while clients wait. So there are many small
-    // ones.
+    // A growing table rehashes all its names while clients wait, so the index uses many small
+    // tables.
     static constexpr std::size_t shard_count = 256;
 
-    struct Sought {
+    struct Lookup {
         std::string_view name{};
         std::uint64_t hash{};
-        // The table itself goes by the highest and the lowest bits.
+        // The shard's own table uses the highest and the lowest bits of the hash.
         std::size_t shard() const { return (hash >> 16U) % shard_count; }
     };
-    struct Guessed : Sought {};
+    struct HashOnlyLookup : Lookup {};
     struct Hash {
         using is_transparent = void;
         using is_avalanching = void;
         std::uint64_t seed{};
-        std::size_t operator()(const Sought& sought) const { return sought.hash; }
+        std::size_t operator()(const Lookup& lookup) const { return lookup.hash; }
         std::size_t operator()(const Handle& one) const { return hash64(NameOf{}(one), seed); }
     };
-    struct HaveOneName {
+    struct NamesEqual {
         using is_transparent = void;
-        static std::string_view of(const Sought& sought) { return sought.name; }
-        static std::string_view of(const Handle& handle) { return NameOf{}(handle); }
-        bool operator()(const Guessed&, const Handle&) const { return true; }
-        bool operator()(const auto& one, const auto& other) const { return of(one) == of(other); }
+        static std::string_view name_of(const Lookup& lookup) { return lookup.name; }
+        static std::string_view name_of(const Handle& handle) { return NameOf{}(handle); }
+        bool operator()(const HashOnlyLookup&, const Handle&) const { return true; }
+        bool operator()(const auto& one, const auto& other) const {
+            return name_of(one) == name_of(other);
+        }
     };
-    using Shard = boost::unordered_flat_set<Handle, Hash, HaveOneName>;
+    using Shard = boost::unordered_flat_set<Handle, Hash, NamesEqual>;
 
-    Sought seek(std::string_view name) const { return {name, hash64(name, seed_)}; }
+    Lookup lookup_for(std::string_view name) const { return {name, hash64(name, seed_)}; }
 
     const std::uint64_t seed_ = reinterpret_cast<std::uintptr_t>(this);  // NOLINT
     std::array<Shard, shard_count> shards_{};

@@ -9,8 +9,9 @@
 
 namespace gavel::statemachine {
 
-// Values in the order of their names, found by a hash. Names tend to share long beginnings, which
-// a search in the tree would compare at each level. Iterators last until their entry is erased.
+// An ordered map from names to values, with a hash index for lookups. Names often share long
+// prefixes, which a tree search would compare at each level. An iterator is valid until its entry
+// is erased.
 template <class Value>
 class NamedTable {
     using Tree = std::map<std::string, Value, std::less<>>;
@@ -21,15 +22,15 @@ public:
     using const_iterator = typename Tree::const_iterator;
 
     iterator find(std::string_view name) {
-        const iterator* known = index_.find(name);
-        return known != nullptr ? *known : tree_.end();
+        const iterator* indexed = index_.find(name);
+        return indexed != nullptr ? *indexed : tree_.end();
     }
     const_iterator find(std::string_view name) const {
-        const iterator* known = index_.find(name);
-        return known != nullptr ? const_iterator(*known) : tree_.end();
+        const iterator* indexed = index_.find(name);
+        return indexed != nullptr ? const_iterator(*indexed) : tree_.end();
     }
     iterator find_or_add(const std::string& name) {
-        if (const iterator* known = index_.find(name)) return *known;
+        if (const iterator* indexed = index_.find(name)) return *indexed;
         const iterator added = tree_.try_emplace(name).first;
         index_.insert(added);
         return added;

@@ -5,7 +5,7 @@
 
 #include "statemachine/state.h"
 
-// What to do with a command that carries an idempotency key.
+// These are the possible decisions about a command that carries an idempotency key.
 namespace gavel::statemachine::admission {
 
 // Execute it, and record its outcome.

@@ -4,14 +4,15 @@
 #include <vector>
 
 #include "statemachine/deduplication/admission.h"
+#include "statemachine/deduplication/sequenced_key.h"
 #include "statemachine/deduplication/write_records.h"
 #include "statemachine/limits.h"
-#include "statemachine/deduplication/sequenced_key.h"
 
 namespace gavel::statemachine {
 
-// Deduplicates writes with sequenced keys. It keeps one record for each client: that of its latest
-// write. A client has one write open at a time, so a new sequence number acknowledges the others.
+// Deduplicates writes with sequenced keys. Deduplication owns it. It keeps one record for each
+// client: that of its latest write. A client has one write open at a time, so a new sequence number
+// acknowledges the others.
 //
 // A full table evicts its oldest record and raises Globals::clients_floor to that record's
 // revision. A write executes above the revision in its key. So if that revision is at or above the

@@ -14,12 +14,7 @@ admission::Decision Deduplication::admit(Step& step, const IdempotencyKey& key,
     if (const auto first = legacy_.find(step, key)) {
         return admission::Repeat{first->fingerprint, first->revision, first->outcome};
     }
-    if (step.level < sequence_level) {
-        const Idempotency::Room room = legacy_.make_room(step, key.key, command);
-        if (room.refusal) return admission::Refuse{*room.refusal};
-        if (!room.is_there) return admission::SkipRecord{};
-        return admission::Record{};
-    }
+    if (step.level < sequence_level) return legacy_.admit(step, key.key, command);
     if (const auto sequenced = parse_sequenced_key(key.key)) {
         return clients_.admit(step, *sequenced, key.fingerprint);
     }
@@ -43,7 +38,7 @@ void Deduplication::settle(Step& step, const SettledWait& wait) {
     clients_.settle(step, wait);
 }
 
-DeduplicationUse Deduplication::use() const {
+DeduplicationUsage Deduplication::use() const {
     const bool counts_bytes = globals_.level >= sequence_level;
     return {.plain_keys = plain_key_count(),
             .clients = clients_.size(),

@@ -8,14 +8,15 @@
 #include "statemachine/deduplication/admission.h"
 #include "statemachine/deduplication/client_sequences.h"
 #include "statemachine/deduplication/plain_keys.h"
-#include "statemachine/deduplication/use.h"
-#include "statemachine/deduplication/idempotency.h"
+#include "statemachine/deduplication/usage.h"
+#include "statemachine/legacy/idempotency.h"
 
 namespace gavel::statemachine {
 
 // Ensures that a command with an idempotency key executes at most once, by routing the key to its
-// table. From level 8 on, that is ClientSequences or PlainKeys. Idempotency holds all keys of the
-// levels below. It is searched first until it is empty, so a retry across the upgrade is safe.
+// table. Machine owns it. From level 8 on, that table is ClientSequences or PlainKeys. Idempotency
+// holds all keys of the levels below. It is searched first until it is empty, so a retry across the
+// upgrade is safe.
 class Deduplication {
 public:
     Deduplication(const Limits& limits, Globals& globals)
@@ -25,15 +26,15 @@ public:
           plain_(limits),
           clients_(limits, globals) {}
 
-    // Called once for each command, before anything else.
+    // Machine calls this once for each command, before anything else.
     void expire(Step& step);
     admission::Decision admit(Step& step, const IdempotencyKey& key, const Command& command);
-    // Called after a command that admit() answered with Record.
+    // Machine calls this after a command for which admit() returned Record.
     void record(Step& step, const IdempotencyKey& key, KeyPool pool, const Outcome& outcome);
     // Replaces the recorded outcome of a queued acquire by the result of its wait.
     void settle(Step& step, const SettledWait& wait);
 
-    DeduplicationUse use() const;
+    DeduplicationUsage use() const;
     // Unlike use(), this takes constant time at every level.
     std::size_t plain_key_count() const { return legacy_.count() + plain_.size(); }
     std::optional<TimeMs> next_early_expiry() const;

@@ -8,8 +8,8 @@
 
 namespace gavel::statemachine {
 
-// An Outcome in about half the memory. The frequent outcomes are stored in place, and the others
-// on the heap.
+// Stores an Outcome in about half the memory. The frequent outcomes are stored in place, and the
+// others on the heap.
 class PackedOutcome {
 public:
     explicit PackedOutcome(const Outcome& outcome);

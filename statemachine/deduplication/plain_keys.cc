@@ -2,7 +2,7 @@
 
 #include <variant>
 
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "base/invariant.h"
 
 namespace gavel::statemachine {
@@ -14,7 +14,7 @@ constexpr std::size_t keys_expired_by_the_leader = 1'024;
 // While storage is low, all reserves together must fit into what is left of the state's share.
 constexpr std::uint64_t low_storage_reserve_divisor = 16;
 
-// The reserve that a command may use. KeyPool::shared: it has none.
+// Returns the reserve that a command may use, or KeyPool::shared if it has none.
 struct ReserveOf {
     template <OneOf<DeleteKey, DeletePrefix, ErasePast> Delete>
     KeyPool operator()(const Delete& /*command*/) const {
@@ -26,15 +26,15 @@ struct ReserveOf {
     KeyPool operator()(const SetSchema& command) const {
         return command.text.empty() ? KeyPool::deletes : KeyPool::shared;
     }
-    template <OneOf<OpenSession, EndSession, AcquireLock, AcquireLocks, LeaveQueue> OfLocks>
-    KeyPool operator()(const OfLocks& /*command*/) const {
+    template <OneOf<OpenSession, EndSession, AcquireLock, AcquireLocks, LeaveQueue> LockCommand>
+    KeyPool operator()(const LockCommand& /*command*/) const {
         return KeyPool::locks;
     }
     KeyPool operator()(const ReleaseLock& command) const {
         return command.force ? KeyPool::administration : KeyPool::locks;
     }
-    template <OneOf<ChangeMembers, ChangeAccess> OfOperators>
-    KeyPool operator()(const OfOperators& /*command*/) const {
+    template <OneOf<ChangeMembers, ChangeAccess> AdminCommand>
+    KeyPool operator()(const AdminCommand& /*command*/) const {
         return KeyPool::administration;
     }
     template <
@@ -58,11 +58,13 @@ bool is_idempotent(const Command& command) {
 }  // namespace
 
 void PlainKeys::expire(Step& step) {
-    const auto most = step.member == 0 ? keys_expired_by_the_leader : keys_expired_by_a_client;
-    for (std::size_t removed = 0; removed < most; ++removed) {
+    const auto removals_max =
+        step.member == 0 ? keys_expired_by_the_leader : keys_expired_by_a_client;
+    for (std::size_t removed = 0; removed < removals_max; ++removed) {
         const auto oldest = records_.oldest();
-        const DurationMs kept = has_many() ? limits_.idempotency_least_ms : limits_.idempotency_ms;
-        if (!oldest || step.age_clock - oldest->at < kept) return;
+        const DurationMs retention =
+            has_many() ? limits_.idempotency_least_ms : limits_.idempotency_ms;
+        if (!oldest || step.age_clock - oldest->at < retention) return;
         erase(step, oldest->name.owner, oldest->revision);
     }
 }

@@ -14,18 +14,19 @@
 
 namespace gavel::statemachine {
 
-// Deduplicates writes with plain idempotency keys. It keeps one record for each key: for a day, or
-// for ten minutes while there are many.
+// Deduplicates writes with plain idempotency keys. Deduplication owns it. It keeps one record for
+// each key: for a day, or for ten minutes while there are many.
 //
-// Nothing tells when a client has stopped repeating a plain key, so a full table cannot evict. It
-// refuses ordinary writes instead. Deletes, locks and administration each have a reserve.
+// Nothing indicates when a client has stopped retrying a plain key, so a full table cannot evict.
+// It refuses ordinary writes instead. Deletes, locks and administration each have a reserve.
 class PlainKeys {
 public:
     explicit PlainKeys(const Limits& limits) : limits_(limits) {}
 
     // Removes a bounded number of expired keys, the oldest first.
     void expire(Step& step);
-    // The age clock's time at which the oldest key expires. Nothing while there are few keys.
+    // Returns the age clock's time at which the oldest key expires, or nothing while there are few
+    // keys.
     std::optional<TimeMs> next_early_expiry() const;
 
     // An identity at its limit gives up its oldest key here, if that is old enough.

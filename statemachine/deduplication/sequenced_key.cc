@@ -18,12 +18,13 @@ std::string_view take_key_part(std::string_view& rest) {
     return part;
 }
 
-bool is_random_id(std::string_view text, std::size_t least, std::size_t most) {
+bool is_random_id(std::string_view text, std::size_t min_length, std::size_t max_length) {
     const auto is_allowed = [](char c) {
         return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
                c == '-' || c == '_';
     };
-    return text.size() >= least && text.size() <= most && std::ranges::all_of(text, is_allowed);
+    return text.size() >= min_length && text.size() <= max_length &&
+           std::ranges::all_of(text, is_allowed);
 }
 
 std::optional<std::uint64_t> parse_decimal(std::string_view text) {

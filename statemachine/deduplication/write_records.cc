@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "base/hash.h"
 #include "base/invariant.h"
 #include "statemachine/rows/row_hash.h"
@@ -57,7 +57,7 @@ std::optional<WriteRecords::Summary> WriteRecords::oldest() const {
     return Summary{stored->name, revision, stored->at};
 }
 
-// A binary search over revisions, because the age clock never goes back.
+// A binary search over revisions works because the age clock never goes back.
 std::optional<TimeMs> WriteRecords::first_time_after(TimeMs time) const {
     if (by_revision_.empty() || by_revision_.rbegin()->second->at <= time) return std::nullopt;
     const auto time_from = [this](Revision from) {

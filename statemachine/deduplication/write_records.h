@@ -14,14 +14,14 @@
 
 namespace gavel::statemachine {
 
-// The name of the record for a plain key or a client id.
+// Returns the name of the record for a plain key or a client ID.
 WriteName write_name(IdentityId owner, std::string_view key_or_client);
 
-// A table of WriteRecords, at most one for each name, ordered by revision. It may hold millions,
-// so it keeps them packed, and builds a WriteRecord only for a caller or for a changed row.
+// Holds at most one WriteRecord for each name, ordered by revision. There may be millions, so it
+// keeps them packed, and builds a WriteRecord only for a caller or for a changed row.
 class WriteRecords {
 public:
-    // What a record counts against Limits, without the heap part of its outcome. It is close to
+    // A record counts this much against Limits, plus the heap part of its outcome. That is close to
     // the memory that the record takes with all its indexes.
     static constexpr std::uint64_t record_bytes = 176;
 
@@ -34,7 +34,7 @@ public:
     std::optional<WriteRecord> find(const WriteName& name) const;
     Summary summary(Revision revision) const;  // The record must exist.
     std::optional<Summary> oldest() const;
-    // The earliest time of a record that is later than `time`.
+    // Returns the earliest time of a record that is later than `time`.
     std::optional<TimeMs> first_time_after(TimeMs time) const;
     std::size_t size() const { return by_revision_.size(); }
     std::uint64_t bytes(KeyPool pool) const { return bytes_.at(static_cast<std::size_t>(pool)); }

@@ -3,12 +3,13 @@
 #include <cstdint>
 #include <string_view>
 
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "statemachine/state.h"
 
 namespace gavel::statemachine {
 
-// A KeyValue whose texts lie elsewhere. A start reads millions, and makes no KeyValue of them.
+// A KeyView is a KeyValue that does not own its strings. Startup reads millions of keys this way,
+// without creating a KeyValue for each.
 struct KeyView {
     std::string_view key{};
     std::string_view value{};

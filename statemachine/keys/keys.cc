@@ -67,7 +67,7 @@ KeyMarks marks_after(const Ptr<KeyValue>& old, SessionId ephemeral_with) {
 }
 
 Outcome Keys::put(Step& step, const PutKey& command) {
-    KeptKey* at = place_of(command.key);
+    PackedKey* at = place_of(command.key);
     const bool exists = at != nullptr;
     if (command.session != 0 && !sessions_.contains(command.session)) {
         return SessionNotFound{command.session};
@@ -86,7 +86,7 @@ Outcome Keys::put(Step& step, const PutKey& command) {
 }
 
 Outcome Keys::remove(Step& step, const DeleteKey& command) {
-    KeptKey* at = place_of(command.key);
+    PackedKey* at = place_of(command.key);
     const bool exists = at != nullptr;
     const Revision present = exists ? at->modified() : 0;
     if (!holds(command.precondition, present)) return PreconditionFailed{present};
@@ -138,7 +138,7 @@ std::vector<Ptr<KeyValue>> Keys::end_session(Step& step, const Session& session,
     // A new cluster ends all sessions at once, and keeps no history of that.
     const bool is_bounded =
         releases && limits_.ended_per_command != std::numeric_limits<std::size_t>::max();
-    for (const KeptKey* entry : of->second) {
+    for (const PackedKey* entry : of->second) {
         if (tied.size() == most || (is_bounded && step.released_bytes >= released_bytes_max)) break;
         tied.push_back(entry->copy());
         if (releases && tied.back()->marks.holder != 0)
@@ -193,7 +193,7 @@ void Keys::change(Step& step, const KeyChange& change) {
     this->change(step, place_of(change.key()), change);
 }
 
-void Keys::change(Step& step, KeptKey* at, const KeyChange& change) {
+void Keys::change(Step& step, PackedKey* at, const KeyChange& change) {
     const auto& before = change.before;
     const auto after = versions_.note(step, before, change.after);
     // Not kept with each key: its past has just been hashed, so the value is in the cache.
@@ -209,7 +209,7 @@ void Keys::change(Step& step, KeptKey* at, const KeyChange& change) {
     step.events.emplace_back(KeyPutEvent{after});
     step.rows.put(key_row(after->key), after, replaced);
     if (!before) {
-        at = keys_.insert(KeptKey::named(after->key)).first->get();
+        at = keys_.insert(PackedKey::create(after->key)).first->get();
         if (keys_.size() <= all_indexed_max) index_.insert(at);
     }
     at->set(key_view_of(*after), after->value, labels_);
@@ -239,11 +239,11 @@ void Keys::walk(std::string_view from, const Tally::Visit& visit) const {
     }
 }
 
-void Keys::join(const KeptKey& key) {
+void Keys::join(const PackedKey& key) {
     if (key.tied_to() != 0) ephemeral_[key.tied_to()].insert(&key);
 }
 
-void Keys::leave(const KeptKey& key) {
+void Keys::leave(const PackedKey& key) {
     if (key.tied_to() == 0) return;
     const auto of = ephemeral_.find(key.tied_to());
     of->second.erase(&key);
@@ -251,13 +251,13 @@ void Keys::leave(const KeptKey& key) {
 }
 
 void Keys::load(const KeyValue& key) {
-    KeptKey::Owned made = KeptKey::named(key.key);
+    PackedKey::Owned made = PackedKey::create(key.key);
     made->set(key_view_of(key), key.value, labels_);
     load(std::move(made));
 }
 
-void Keys::load(KeptKey::Owned key) {
-    const KeptKey& kept = *key;
+void Keys::load(PackedKey::Owned key) {
+    const PackedKey& kept = *key;
     const std::size_t before = keys_.size();
     const auto at = keys_.insert(keys_.end(), std::move(key));
     if (keys_.size() == before) return;
@@ -271,27 +271,27 @@ void Keys::load(KeptKey::Owned key) {
 
 bool Keys::finish_load() {
     if (keys_.size() <= all_indexed_max && index_.size() == 0) {
-        for (const KeptKey::Owned& key : keys_) index_.insert(key.get());
+        for (const PackedKey::Owned& key : keys_) index_.insert(key.get());
     }
     return std::ranges::all_of(ephemeral_,
                                [this](const auto& of) { return sessions_.may_own(of.first); });
 }
 
-KeptKey* Keys::place_of(std::string_view key) const {
+PackedKey* Keys::place_of(std::string_view key) const {
     if (const auto* known = index_.find(key)) return *known;
     if (index_.size() == keys_.size()) return nullptr;
-    KeptKey* found = search(key);
+    PackedKey* found = search(key);
     if (found != nullptr) index_.insert(found);
     return found;
 }
 
-KeptKey* Keys::search(std::string_view key) const {
+PackedKey* Keys::search(std::string_view key) const {
     const auto at = keys_.find(key);
     return at != keys_.end() ? at->get() : nullptr;
 }
 
 Ptr<KeyValue> Keys::find(std::string_view key) const {
-    const KeptKey* at = place_of(key);
+    const PackedKey* at = place_of(key);
     return at != nullptr ? at->copy() : nullptr;
 }
 
@@ -304,7 +304,7 @@ std::vector<std::string_view> Keys::names_of(SessionId session) const {
     std::vector<std::string_view> names;
     const auto of = ephemeral_.find(session);
     if (of == ephemeral_.end()) return names;
-    for (const KeptKey* entry : of->second) names.push_back(entry->name());
+    for (const PackedKey* entry : of->second) names.push_back(entry->name());
     return names;
 }
 
@@ -329,14 +329,14 @@ Revision Keys::last_change(std::string_view prefix) const {
 }
 
 void Keys::append_rows(std::vector<Row>& rows) const {
-    for (const KeptKey::Owned& key : keys_) rows.push_back({key_row(key->name()), key->copy()});
+    for (const PackedKey::Owned& key : keys_) rows.push_back({key_row(key->name()), key->copy()});
 }
 
 void Keys::check_invariants() const {
     Use use;
     std::size_t ephemeral = 0;
     std::size_t indexed = 0;
-    for (const KeptKey::Owned& key : keys_) {
+    for (const PackedKey::Owned& key : keys_) {
         ++use.keys;
         use.bytes += key->bytes();
         if (key->tied_to() != 0) ++ephemeral;
@@ -353,7 +353,7 @@ void Keys::check_invariants() const {
         invariant(sessions_.may_own(session), "an ephemeral key does not outlive its session");
         invariant(entries.size() <= limits_.keys_per_session,
                   "a session has no more keys than allowed");
-        for (const KeptKey* entry : entries) {
+        for (const PackedKey* entry : entries) {
             invariant(entry->tied_to() == session, "a key ends with its own session");
         }
     }

@@ -11,15 +11,15 @@
 #include <vector>
 
 #include "statemachine/commands.h"
-#include "statemachine/keys/kept_key.h"
-#include "statemachine/limits.h"
 #include "statemachine/containers/name_index.h"
+#include "statemachine/containers/tally.h"
+#include "statemachine/keys/packed_key.h"
 #include "statemachine/keys/quotas.h"
 #include "statemachine/keys/schemas.h"
+#include "statemachine/keys/versions.h"
+#include "statemachine/limits.h"
 #include "statemachine/sessions.h"
 #include "statemachine/step.h"
-#include "statemachine/containers/tally.h"
-#include "statemachine/keys/versions.h"
 
 namespace gavel::statemachine {
 
@@ -75,12 +75,12 @@ public:
     void change(Step& step, const KeyChange& change);
 
     void load(const KeyValue& key);
-    void load(KeptKey::Owned key);
+    void load(PackedKey::Owned key);
     // False: a key is of a session that is not there.
     [[nodiscard]] bool finish_load();
 
     // As NameIndex::guess().
-    const KeptKey* guess(std::string_view key) const {
+    const PackedKey* guess(std::string_view key) const {
         const auto* known = index_.guess(key);
         return known != nullptr ? *known : nullptr;
     }
@@ -101,8 +101,8 @@ public:
 private:
     struct NameOf {
         std::string_view operator()(std::string_view name) const { return name; }
-        std::string_view operator()(const KeptKey* key) const { return key->name(); }
-        std::string_view operator()(const KeptKey::Owned& key) const { return key->name(); }
+        std::string_view operator()(const PackedKey* key) const { return key->name(); }
+        std::string_view operator()(const PackedKey::Owned& key) const { return key->name(); }
     };
     struct ByName {
         using is_transparent = void;
@@ -111,28 +111,28 @@ private:
         }
     };
 
-    KeptKey* place_of(std::string_view key) const;  // Null: there is no such key.
-    KeptKey* search(std::string_view key) const;    // The same, without the index.
+    PackedKey* place_of(std::string_view key) const;  // Null: there is no such key.
+    PackedKey* search(std::string_view key) const;    // The same, without the index.
     // `at` is its place_of().
-    void change(Step& step, KeptKey* at, const KeyChange& change);
+    void change(Step& step, PackedKey* at, const KeyChange& change);
     void count(const KeyChange& change);
     void walk(std::string_view from, const Tally::Visit& visit) const;
-    void join(const KeptKey& key);
-    void leave(const KeptKey& key);
+    void join(const PackedKey& key);
+    void leave(const PackedKey& key);
 
     const Limits& limits_;
     const Sessions& sessions_;
     Versions& versions_;
     Quotas& quotas_;
     const Schemas& schemas_;
-    LatestLabels labels_;
-    absl::btree_set<KeptKey::Owned, ByName> keys_;
+    LabelCache labels_;
+    absl::btree_set<PackedKey::Owned, ByName> keys_;
     // In a large table a key enters at its first lookup. The others cost neither memory nor time
     // at a start.
-    mutable NameIndex<KeptKey*, NameOf> index_;
+    mutable NameIndex<PackedKey*, NameOf> index_;
     // Of names and values together.
     Tally tally_{[this](std::string_view from, const Tally::Visit& visit) { walk(from, visit); }};
-    std::map<SessionId, std::set<const KeptKey*, ByName>> ephemeral_;  // Held keys, too.
+    std::map<SessionId, std::set<const PackedKey*, ByName>> ephemeral_;  // Held keys, too.
 };
 
 }  // namespace gavel::statemachine

@@ -10,62 +10,61 @@
 
 namespace gavel::statemachine {
 
-bool KeyLabels::are_those_of(const KeyView& key) const {
+bool KeyLabels::matches(const KeyView& key) const {
     return session == key.session && deleted_before == key.deleted_before && schema == key.schema &&
            content_type.view() == key.content_type && author.view() == key.author &&
            reason.view() == key.reason && identity.view() == key.identity && marks == key.marks;
 }
 
-boost::intrusive_ptr<const KeyLabels> LatestLabels::of(const KeyView& key) {
-    std::uint64_t place = key.session + key.deleted_before + key.schema + key.marks.holder;
+boost::intrusive_ptr<const KeyLabels> LabelCache::intern(const KeyView& key) {
+    std::uint64_t hash = key.session + key.deleted_before + key.schema + key.marks.holder;
     for (const std::string_view text : {key.content_type, key.author, key.reason, key.identity}) {
-        if (!text.empty())
-            place = place * 31 + text.size() + static_cast<unsigned char>(text.back());
+        if (!text.empty()) hash = hash * 31 + text.size() + static_cast<unsigned char>(text.back());
     }
-    auto& latest = latest_[place % latest_.size()];
-    if (latest != nullptr && latest->are_those_of(key)) return latest;
+    auto& cached = cache_[hash % cache_.size()];
+    if (cached != nullptr && cached->matches(key)) return cached;
 
-    auto made = std::make_unique<KeyLabels>();
-    made->content_type = Bytes::common(key.content_type);
-    made->author = Bytes::common(key.author);
-    made->reason = Bytes::common(key.reason);
-    made->identity = Bytes::common(key.identity);
-    made->session = key.session;
-    made->deleted_before = key.deleted_before;
-    made->schema = key.schema;
-    made->marks = key.marks;
-    latest = made.release();
-    return latest;
+    auto labels = std::make_unique<KeyLabels>();
+    labels->content_type = Bytes::common(key.content_type);
+    labels->author = Bytes::common(key.author);
+    labels->reason = Bytes::common(key.reason);
+    labels->identity = Bytes::common(key.identity);
+    labels->session = key.session;
+    labels->deleted_before = key.deleted_before;
+    labels->schema = key.schema;
+    labels->marks = key.marks;
+    cached = labels.release();
+    return cached;
 }
 
-void KeptKey::Free::operator()(KeptKey* key) const noexcept {
-    key->~KeptKey();
+void PackedKey::Deleter::operator()(PackedKey* key) const noexcept {
+    key->~PackedKey();
     ::operator delete(key);
 }
 
-KeptKey::Owned KeptKey::named(std::string_view name) {
+PackedKey::Owned PackedKey::create(std::string_view name) {
     static_assert(name_bytes_max <= 2 * long_name);
     invariant(name.size() <= name_bytes_max, "the name of a key is short");
     const bool is_long = name.size() >= long_name;
-    const std::size_t name_at = sizeof(KeptKey) + (is_long ? 2 : 1);
-    auto* room = static_cast<char*>(::operator new(name_at + name.size()));
-    room[sizeof(KeptKey)] = static_cast<char>(std::min(name.size(), long_name));
-    if (is_long) room[name_at - 1] = static_cast<char>(name.size() - long_name);
-    name.copy(room + name_at, name.size());
-    return Owned(new (room) KeptKey);
+    const std::size_t name_at = sizeof(PackedKey) + (is_long ? 2 : 1);
+    auto* memory = static_cast<char*>(::operator new(name_at + name.size()));
+    memory[sizeof(PackedKey)] = static_cast<char>(std::min(name.size(), long_name));
+    if (is_long) memory[name_at - 1] = static_cast<char>(name.size() - long_name);
+    name.copy(memory + name_at, name.size());
+    return Owned(new (memory) PackedKey);
 }
 
-void KeptKey::set(const KeyView& key, Bytes value, LatestLabels& labels) {
+void PackedKey::set(const KeyView& key, Bytes value, LabelCache& labels) {
     static_assert(fields_of<KeyView> == 14);
     value_ = std::move(value);
-    if (labels_ == nullptr || !labels_->are_those_of(key)) labels_ = labels.of(key);
+    if (labels_ == nullptr || !labels_->matches(key)) labels_ = labels.intern(key);
     created_ = key.created;
     modified_ = key.modified;
     version_ = key.version;
     modified_at_ = key.modified_at;
 }
 
-Ptr<KeyValue> KeptKey::copy() const {
+Ptr<KeyValue> PackedKey::copy() const {
     static_assert(fields_of<KeyValue> == 14);
     return std::make_shared<const KeyValue>(KeyValue{.key = std::string(name()),
                                                      .value = value_,

@@ -14,7 +14,7 @@
 
 namespace gavel::statemachine {
 
-// The fields that many keys have alike, kept once for them.
+// Holds the fields that are often equal across keys, so that those keys can share one copy.
 struct KeyLabels : boost::intrusive_ref_counter<KeyLabels, boost::thread_unsafe_counter> {
     Bytes content_type{};
     Bytes author{};
@@ -25,38 +25,38 @@ struct KeyLabels : boost::intrusive_ref_counter<KeyLabels, boost::thread_unsafe_
     Revision schema{};
     KeyMarks marks{};
 
-    bool are_those_of(const KeyView& key) const;
+    bool matches(const KeyView& key) const;
 };
 
-// The labels that were made lately. Equal ones that are not found here cost only memory.
-class LatestLabels {
+// Caches recently created labels for reuse. A miss only costs memory.
+class LabelCache {
 public:
-    boost::intrusive_ptr<const KeyLabels> of(const KeyView& key);
+    boost::intrusive_ptr<const KeyLabels> intern(const KeyView& key);
 
 private:
-    std::array<boost::intrusive_ptr<const KeyLabels>, 64> latest_{};
+    std::array<boost::intrusive_ptr<const KeyLabels>, 64> cache_{};
 };
 
-// A key in the table of keys, where there may be millions: one allocation with its name, of less
-// than half the size of a KeyValue. A put changes it in place, so it never leaves the table's
-// thread. Others get a copy.
-class KeptKey {
+// The compact form in which Keys stores a key, of which there may be millions. It is one allocation
+// that includes the name, and is less than half the size of a KeyValue. A put modifies it in place,
+// so only the state machine's thread may use it. Other threads get a copy.
+class PackedKey {
 public:
-    struct Free {
-        void operator()(KeptKey* key) const noexcept;
+    struct Deleter {
+        void operator()(PackedKey* key) const noexcept;
     };
-    using Owned = std::unique_ptr<KeptKey, Free>;
+    using Owned = std::unique_ptr<PackedKey, Deleter>;
 
-    // It has only its name until set() is called.
-    static Owned named(std::string_view name);
-    // `value` has the bytes of `key.value`.
-    void set(const KeyView& key, Bytes value, LatestLabels& labels);
+    // The new key has only its name until set() is called.
+    static Owned create(std::string_view name);
+    // `value` must have the same bytes as `key.value`.
+    void set(const KeyView& key, Bytes value, LabelCache& labels);
 
     std::string_view name() const {
-        const char* behind = reinterpret_cast<const char*>(this + 1);  // NOLINT
-        const std::size_t size = static_cast<unsigned char>(behind[0]);
-        if (size < long_name) return {behind + 1, size};
-        return {behind + 2, size + static_cast<unsigned char>(behind[1])};
+        const char* tail = reinterpret_cast<const char*>(this + 1);  // NOLINT
+        const std::size_t size = static_cast<unsigned char>(tail[0]);
+        if (size < long_name) return {tail + 1, size};
+        return {tail + 2, size + static_cast<unsigned char>(tail[1])};
     }
     std::uint64_t bytes() const { return name().size() + value_.size(); }
     Revision modified() const { return modified_; }
@@ -67,11 +67,11 @@ public:
     [[gnu::always_inline]] void prefetch_value() const { value_.prefetch(); }
 
 private:
-    // The size of the name and its bytes follow the object. From here on the size is the sum of two
-    // bytes.
+    // The name's size and its bytes follow the object in memory. A size of at least this value is
+    // stored as the sum of two bytes.
     static constexpr std::size_t long_name = 255;
 
-    KeptKey() = default;
+    PackedKey() = default;
 
     Bytes value_{};
     boost::intrusive_ptr<const KeyLabels> labels_{};

@@ -106,8 +106,8 @@ void Quotas::count(const std::function<Use(std::string_view prefix)>& in_use) {
     for (auto& [prefix, entry] : quotas_) entry.use = in_use(prefix);
 }
 
-std::vector<Machine::QuotaView> Quotas::all() const {
-    std::vector<Machine::QuotaView> views;
+std::vector<QuotaView> Quotas::all() const {
+    std::vector<QuotaView> views;
     for (const auto& [prefix, entry] : quotas_) {
         views.push_back({entry.quota, entry.use.bytes, entry.use.keys});
     }

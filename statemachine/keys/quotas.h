@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "statemachine/commands.h"
-#include "statemachine/limits.h"
-#include "statemachine/machine.h"
-#include "statemachine/step.h"
 #include "statemachine/containers/tally.h"
+#include "statemachine/limits.h"
+#include "statemachine/step.h"
+#include "statemachine/views.h"
 
 namespace gavel::statemachine {
 
@@ -43,7 +43,7 @@ public:
     // What is loaded, counted anew.
     void count(const std::function<Use(std::string_view prefix)>& in_use);
 
-    std::vector<Machine::QuotaView> all() const;
+    std::vector<QuotaView> all() const;
     void append_rows(std::vector<Row>& rows) const;
     void check_invariants(const std::function<Use(std::string_view prefix)>& in_use) const;
 

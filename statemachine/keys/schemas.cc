@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "statemachine/rows/digest.h"
 #include "statemachine/containers/prefixes.h"
+#include "statemachine/rows/digest.h"
 
 namespace gavel::statemachine {
 

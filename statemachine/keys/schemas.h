@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "statemachine/commands.h"
-#include "statemachine/limits.h"
 #include "statemachine/keys/past.h"
+#include "statemachine/limits.h"
 #include "statemachine/step.h"
 
 namespace gavel::statemachine {

@@ -141,7 +141,7 @@ std::optional<RollBackRefused> Timeline::plan_for(const Name& one, const RollBac
     using Reason = RollBackRefused::Reason;
     if (auto changed = command.if_as_at ? change_since(one, *command.if_as_at) : std::nullopt)
         return changed;
-    if (is_ephemeral(one.present) && !level_1::needs_the_past_of_ephemeral_keys(level))
+    if (is_ephemeral(one.present) && !level_1::needs_ephemeral_key_history(level))
         return std::nullopt;
     const KeyAt then = versions_.at(one.present, one.past, command.to);
     if (!then.known)

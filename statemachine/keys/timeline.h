@@ -6,9 +6,9 @@
 
 #include "statemachine/commands.h"
 #include "statemachine/keys/keys.h"
-#include "statemachine/limits.h"
 #include "statemachine/keys/past.h"
 #include "statemachine/keys/versions.h"
+#include "statemachine/limits.h"
 
 namespace gavel::statemachine {
 

@@ -12,9 +12,9 @@
 
 #include "base/invariant.h"
 #include "base/prefetch.h"
-#include "statemachine/limits.h"
 #include "statemachine/containers/name_index.h"
 #include "statemachine/keys/past.h"
+#include "statemachine/limits.h"
 #include "statemachine/step.h"
 
 namespace gavel::statemachine {

@@ -111,26 +111,25 @@ Ptr<IdempotencyRecord> Idempotency::find(const Step& step, const IdempotencyKey&
     return before != nullptr && before->fingerprint == key.fingerprint ? before : nullptr;
 }
 
-Idempotency::Room Idempotency::make_room(Step& step, std::string_view key, const Command& command) {
+admission::Decision Idempotency::admit(Step& step, std::string_view key, const Command& command) {
     using What = LimitReached::What;
-    if (records_.contains(Name{step.owner(), key})) return {.is_there = true};
+    if (records_.contains(Name{step.owner(), key})) return admission::Record{};
     if (const std::uint64_t own_max = step.allowance().idempotency_keys; own_max != 0) {
         // An allowance keeps nobody from letting go, nor an operator from raising it.
         const bool lets_go = std::holds_alternative<ReleaseLock>(command) ||
                              std::holds_alternative<EndSession>(command) ||
                              std::holds_alternative<ChangeAccess>(command);
         if (!has_own_room(step, lets_go ? 2 * own_max : own_max)) {
-            return is_the_same_twice(command)
-                       ? Room{}
-                       : Room{.refusal = LimitReached{What::own_idempotency_keys}};
+            if (is_the_same_twice(command)) return admission::SkipRecord{};
+            return admission::Refuse{LimitReached{What::own_idempotency_keys}};
         }
     }
     const std::size_t room =
         std::visit(Frees{}, command) ? limits_.idempotency_keys : most(limits_);
-    if (records_.size() < room) return {.is_there = true};
+    if (records_.size() < room) return admission::Record{};
     // Or one identity could keep all from letting go, and the operator from shutting it out.
-    if (step.identity != nullptr && is_the_same_twice(command)) return {};
-    return {.refusal = LimitReached{What::idempotency_keys}};
+    if (step.identity != nullptr && is_the_same_twice(command)) return admission::SkipRecord{};
+    return admission::Refuse{LimitReached{What::idempotency_keys}};
 }
 
 bool Idempotency::has_own_room(Step& step, std::uint64_t most) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "statemachine/commands.h"
+#include "statemachine/deduplication/admission.h"
 #include "statemachine/limits.h"
 #include "statemachine/step.h"
 
@@ -29,12 +30,8 @@ public:
     // Null: not used within the last day. An identity also finds the very request that it sent as
     // anonymous, before it had a token.
     Ptr<IdempotencyRecord> find(const Step& step, const IdempotencyKey& key) const;
-    struct Room {
-        bool is_there{};
-        std::optional<LimitReached> refusal{};  // Neither: the command is done without its key.
-    };
     // An identity at its allowance gives up its oldest key, if that is old enough.
-    Room make_room(Step& step, std::string_view key, const Command& command);
+    admission::Decision admit(Step& step, std::string_view key, const Command& command);
     std::size_t count() const { return records_.size(); }
     // Without the keys that are only waiting to be removed.
     std::size_t young_count(TimeMs now) const;

@@ -3,25 +3,26 @@
 #include "statemachine/commands.h"
 #include "statemachine/state.h"
 
-// The rules of level 1 that level 2 replaced. They stay while data of that level opens, and
-// tests/conformance/levels/ holds them to what the release did.
+// These are the rules of level 1 that level 2 replaced. They are needed as long as data of level 1
+// can be opened. The recordings in tests/conformance/levels/ check them against the release.
 namespace gavel::statemachine::level_1 {
 
-constexpr bool governs(FormatLevel level) { return level == 1; }
+constexpr bool applies(FormatLevel level) { return level == 1; }
 
-// One clock dates and ages everything: the largest stamp so far.
+// One clock provides both dates and ages. It shows the largest stamp so far.
 constexpr TimeMs time_after(TimeMs logged, TimeMs stamp) { return logged < stamp ? stamp : logged; }
 
-// A lock-delay has no known end, so it always counts whole.
+// A lock-delay has no recorded end, so its full duration always remains.
 inline DurationMs delay_left(const Lock& lock) { return lock.delay; }
 
-// Any member without a directory can be claimed, a founder included.
+// A joining member can claim any entry without a data directory, even that of an initial member.
 inline bool may_be_claimed(const Member& member) { return member.incarnation == 0; }
 
-// Members are looked at by their ids, so a registered directory can claim an earlier member, too.
-constexpr bool finds_a_directory_only_in_its_turn(FormatLevel level) { return governs(level); }
+// Members are matched in order of their IDs, so a data directory that is already registered can
+// also claim an earlier member.
+constexpr bool matches_members_in_id_order(FormatLevel level) { return applies(level); }
 
-// A rollback needs the past of an ephemeral key, though it leaves the key alone.
-constexpr bool needs_the_past_of_ephemeral_keys(FormatLevel level) { return governs(level); }
+// A rollback needs the history of an ephemeral key, although it does not change that key.
+constexpr bool needs_ephemeral_key_history(FormatLevel level) { return applies(level); }
 
 }  // namespace gavel::statemachine::level_1

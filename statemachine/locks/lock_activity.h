@@ -11,38 +11,40 @@
 
 namespace gavel::statemachine {
 
-// The latest changes of holds, queues and delays, for those who show locks to people: no event
-// tells of the latter two. No part of the state, and empty after a load.
-class Touches {
+// Records which locks recently had a change of holders, queue or lock-delay. The notification
+// stream needs it because the last two create no events. Locks owns it. It is not part of the
+// replicated state, and is empty after a load.
+class LockActivity {
 public:
-    using Meant = std::function<bool(std::string_view lock, SessionId session)>;
+    using Filter = std::function<bool(std::string_view lock, SessionId session)>;
 
-    // `session` 0: none.
-    void note(Revision revision, const std::string& lock, SessionId session) {
-        if (latest_.size() == kept) {
-            forgotten_ = latest_.front().revision;
-            latest_.pop_front();
+    // `session` is 0 if the change concerns no session.
+    void record(Revision revision, const std::string& lock, SessionId session) {
+        if (changes_.size() == capacity) {
+            dropped_through_ = changes_.front().revision;
+            changes_.pop_front();
         }
-        latest_.push_back({revision, lock, session});
+        changes_.push_back({revision, lock, session});
     }
 
-    // True also where that is not known any more.
-    bool any_since(Revision since, const Meant& is_meant) const {
-        const auto first = std::ranges::upper_bound(latest_, since, {}, &Touch::revision);
-        return since < forgotten_ || std::any_of(first, latest_.end(), [&](const Touch& touch) {
-                   return is_meant(touch.lock, touch.session);
+    // Also returns true if the changes after `since` are no longer all recorded.
+    bool any_since(Revision since, const Filter& matches) const {
+        const auto first = std::ranges::upper_bound(changes_, since, {}, &LockChange::revision);
+        return since < dropped_through_ ||
+               std::any_of(first, changes_.end(), [&](const LockChange& change) {
+                   return matches(change.lock, change.session);
                });
     }
 
 private:
-    static constexpr std::size_t kept = 4'096;
-    struct Touch {
+    static constexpr std::size_t capacity = 4'096;
+    struct LockChange {
         Revision revision{};
         std::string lock{};
         SessionId session{};
     };
-    std::deque<Touch> latest_;
-    Revision forgotten_{};
+    std::deque<LockChange> changes_;
+    Revision dropped_through_{};
 };
 
 }  // namespace gavel::statemachine

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "base/invariant.h"
+#include "statemachine/locks/holder_limit.h"
 #include "statemachine/rows/row_hash.h"
-#include "statemachine/locks/sharing.h"
 
 namespace gavel::statemachine {
 
@@ -160,7 +160,7 @@ Outcome Locks::enqueue(Step& step, const Asked& asked, const std::string& blocke
                    .member = asked.leave_after > 0 ? step.member : MemberNumber{}});
         count_wait(*waiter);
         step.rows.put(waiter_row(*waiter), waiter);
-        touches_.note(step.revision, at->first, session);
+        activity_.record(step.revision, at->first, session);
         if (entry.queue.empty()) waited_.emplace(at->first, at);
         entry.queue[step.revision] = std::move(waiter);
         position = std::max<std::uint64_t>(position, entry.queue.size());
@@ -214,7 +214,7 @@ Outcome Locks::ask_again(Step& step, Revision place, const Asked& asked) {
         Entry& entry = part->second;
         position = std::max(position, entry.queue.position_of(place));
         if (entry.queue.at(place)->details != asked.details)
-            touches_.note(step.revision, part->first, asked.session);
+            activity_.record(step.revision, part->first, asked.session);
         Ptr<Waiter>& present = entry.queue[place];
         RowKey row = waiter_row(*present);
         const std::uint64_t replaced = row_hash(row, present);

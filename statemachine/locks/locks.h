@@ -12,15 +12,15 @@
 #include <utility>
 #include <vector>
 
-#include "statemachine/locks/claims.h"
 #include "statemachine/commands.h"
-#include "statemachine/limits.h"
-#include "statemachine/machine.h"
 #include "statemachine/containers/named_table.h"
+#include "statemachine/limits.h"
+#include "statemachine/locks/claims.h"
+#include "statemachine/locks/lock_activity.h"
+#include "statemachine/locks/wait_queue.h"
 #include "statemachine/sessions.h"
 #include "statemachine/step.h"
-#include "statemachine/locks/touches.h"
-#include "statemachine/locks/wait_queue.h"
+#include "statemachine/views.h"
 
 namespace gavel::statemachine {
 
@@ -59,9 +59,10 @@ public:
     void hand_on_all(Step& step);
     // If that attempt still waits there, it does so by the step's caller and member from now on.
     void change_asker(Step& step, const std::string& lock, SessionId session, Revision attempt);
-    // Ends the waits that `may_go_on` refuses. Others move up only by hand_on(), so that none of
-    // these is granted anything on the way.
-    void end_waits(Step& step, const std::function<bool(const Waiter&)>& may_go_on, Names& touched);
+    // Ends the waits that `may_keep_waiting` refuses. Others move up only by hand_on(), so that
+    // none of these is granted anything on the way.
+    void end_waits(Step& step, const std::function<bool(const Waiter&)>& may_keep_waiting,
+                   Names& touched);
 
     // Locks, holders and waiters in any order; finish_load() then connects them.
     void load(Ptr<Lock> lock, std::uint64_t hash);
@@ -79,18 +80,18 @@ public:
     Ptr<Holder> holder_with(std::string_view name, Token token) const;
     Ptr<Holder> holder(std::string_view name, SessionId session) const;
     std::vector<SessionId> holders_meant_by(const ReleaseLock& command) const;  // Of force.
-    std::optional<Machine::LockView> find(std::string_view name, Machine::LockShown shown) const;
+    std::optional<LockView> find(std::string_view name, LockShown shown) const;
     std::size_t queue_length(std::string_view name) const;
     Revision place(std::string_view name, SessionId session) const {
         return claims_.place(session, name).value_or(0);
     }
     Revision attempt(std::string_view name, SessionId session) const;
     std::uint64_t position(std::string_view name, SessionId session) const;
-    std::vector<Machine::LockView> list(std::string_view prefix, std::string_view after,
-                                        std::size_t limit, Machine::LockShown shown) const;
-    std::vector<Machine::LockView> list_waited(std::string_view prefix, std::string_view after,
-                                               std::size_t limit, Machine::LockShown shown) const;
-    const Touches& touches() const { return touches_; }
+    std::vector<LockView> list(std::string_view prefix, std::string_view after, std::size_t limit,
+                               LockShown shown) const;
+    std::vector<LockView> list_waited(std::string_view prefix, std::string_view after,
+                                      std::size_t limit, LockShown shown) const;
+    const LockActivity& lock_activity() const { return activity_; }
     std::vector<Ptr<Waiter>> waiters() const;
     std::vector<Ptr<Lock>> delayed() const;
     const Claim& claim_of(SessionId session) const { return claims_.of(session); }
@@ -169,7 +170,7 @@ private:
     bool is_waited_for(SessionId session) const;
 
     // locks_views.cc
-    Machine::LockView view(Table::const_iterator at, Machine::LockShown shown) const;
+    LockView view(Table::const_iterator at, LockShown shown) const;
     void check(const std::string& name, const Entry& entry) const;
 
     const Limits& limits_;
@@ -177,7 +178,7 @@ private:
     Sessions& sessions_;
     Table locks_;
     Claims claims_;
-    Touches touches_;
+    LockActivity activity_;
     std::map<Revision, std::set<std::string>> several_;  // Acquires of several that wait.
     std::size_t held_{};
     std::size_t waiting_{};

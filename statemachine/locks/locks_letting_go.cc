@@ -80,7 +80,7 @@ Outcome Locks::break_lock(Step& step, Table::iterator at, const ReleaseLock& com
         Names touched;
         for (const SessionId session : broken) {
             sessions_.dismiss(step, session, command.author, command.reason);
-            touches_.note(step.revision, at->first, session);
+            activity_.record(step.revision, at->first, session);
             // It could not keep what it would be granted.
             leave_queues(step, session, touched);
         }
@@ -156,13 +156,13 @@ void Locks::leave_queues(Step& step, SessionId session, Names& touched) {
     }
 }
 
-void Locks::end_waits(Step& step, const std::function<bool(const Waiter&)>& may_go_on,
+void Locks::end_waits(Step& step, const std::function<bool(const Waiter&)>& may_keep_waiting,
                       Names& touched) {
     if (waiting_ == 0) return;
     std::map<Revision, Table::iterator> ended;  // An acquire of several locks ends once.
     for (auto at = locks_.begin(); at != locks_.end(); ++at) {
         for (const auto& [place, waiter] : at->second.queue) {
-            if (!may_go_on(*waiter)) ended.try_emplace(place, at);
+            if (!may_keep_waiting(*waiter)) ended.try_emplace(place, at);
         }
     }
     for (const auto& [place, at] : ended) give_up(step, at, place, touched);
@@ -193,7 +193,7 @@ void Locks::grant(Step& step, Table::iterator at, Holder holder) {
     }
     claims_.hold(holder.session, at->first, holder.token);
     ++held_;
-    touches_.note(step.revision, at->first, holder.session);
+    activity_.record(step.revision, at->first, holder.session);
     step.events.emplace_back(LockEvent{.lock = at->first,
                                        .change = LockEvent::Change::acquired,
                                        .session = holder.session,
@@ -217,7 +217,7 @@ void Locks::vacate(Step& step, Table::iterator at, SessionId session, const Lett
     if (holder.mode == LockMode::shared && --entry.sharing == 0) entry.limit = 0;
     if (claims_.release(session, at->first)) step.unclaimed.push_back(session);
     --held_;
-    touches_.note(step.revision, at->first, session);
+    activity_.record(step.revision, at->first, session);
 
     const bool forced = letting.reason == ReleaseReason::forced;
     const std::string identity = forced ? step.identity_name() : std::string();
@@ -335,7 +335,7 @@ Ptr<Waiter> Locks::dequeue(Step& step, Table::iterator at, Revision place, Names
     Ptr<Waiter> waiter = entry.queue.at(place);
     entry.queue.erase(place);
     if (entry.queue.empty()) waited_.erase(at->first);
-    touches_.note(step.revision, at->first, waiter->session);
+    activity_.record(step.revision, at->first, waiter->session);
     RowKey row = waiter_row(*waiter);
     const std::uint64_t hash = row_hash(row, waiter);
     step.rows.erase(std::move(row), hash);
@@ -359,8 +359,8 @@ void Locks::delay(Step& step, Table::iterator at, DurationMs delay) {
     lock.delay = delay;
     lock.delayed_at = delay > 0 ? step.revision : 0;
     lock.delayed_since = delay > 0 ? step.time : 0;
-    lock.delay_ends = delay > 0 && !level_1::governs(step.level) ? step.age_clock + delay : 0;
-    touches_.note(step.revision, at->first, 0);
+    lock.delay_ends = delay > 0 && !level_1::applies(step.level) ? step.age_clock + delay : 0;
+    activity_.record(step.revision, at->first, 0);
     if (delay > 0) {
         delayed_.insert(at->first);
     } else {

@@ -81,16 +81,16 @@ Ptr<Holder> Locks::holder(std::string_view name, SessionId session) const {
     return token ? locks_.find(name)->second.holders.at({*token, session}).holder : nullptr;
 }
 
-Machine::LockView Locks::view(Table::const_iterator at, Machine::LockShown shown) const {
+LockView Locks::view(Table::const_iterator at, LockShown shown) const {
     const Entry& entry = at->second;
-    Machine::LockView view{.name = at->first,
-                           .limit = entry.limit,
-                           .lock = entry.record,
-                           .holders = {},
-                           .holder_count = entry.holders.size(),
-                           .latest_token = 0,
-                           .queue = {},
-                           .queue_length = entry.queue.size()};
+    LockView view{.name = at->first,
+                  .limit = entry.limit,
+                  .lock = entry.record,
+                  .holders = {},
+                  .holder_count = entry.holders.size(),
+                  .latest_token = 0,
+                  .queue = {},
+                  .queue_length = entry.queue.size()};
     if (!entry.holders.empty()) view.latest_token = entry.holders.rbegin()->first.first;
     view.holders.reserve(std::min(shown.holders, entry.holders.size()));
     for (const auto& [key, held] : entry.holders) {
@@ -105,8 +105,7 @@ Machine::LockView Locks::view(Table::const_iterator at, Machine::LockShown shown
     return view;
 }
 
-std::optional<Machine::LockView> Locks::find(std::string_view name,
-                                             Machine::LockShown shown) const {
+std::optional<LockView> Locks::find(std::string_view name, LockShown shown) const {
     const auto at = locks_.find(name);
     if (at == locks_.end()) return std::nullopt;
     return view(at, shown);
@@ -127,9 +126,9 @@ std::uint64_t Locks::position(std::string_view name, SessionId session) const {
     return place ? locks_.find(name)->second.queue.position_of(*place) : 0;
 }
 
-std::vector<Machine::LockView> Locks::list(std::string_view prefix, std::string_view after,
-                                           std::size_t limit, Machine::LockShown shown) const {
-    std::vector<Machine::LockView> found;
+std::vector<LockView> Locks::list(std::string_view prefix, std::string_view after,
+                                  std::size_t limit, LockShown shown) const {
+    std::vector<LockView> found;
     const bool from_prefix = after.empty() || after < prefix;
     auto at = from_prefix ? locks_.lower_bound(prefix) : locks_.upper_bound(after);
     for (; at != locks_.end() && found.size() < limit; ++at) {
@@ -139,10 +138,9 @@ std::vector<Machine::LockView> Locks::list(std::string_view prefix, std::string_
     return found;
 }
 
-std::vector<Machine::LockView> Locks::list_waited(std::string_view prefix, std::string_view after,
-                                                  std::size_t limit,
-                                                  Machine::LockShown shown) const {
-    std::vector<Machine::LockView> found;
+std::vector<LockView> Locks::list_waited(std::string_view prefix, std::string_view after,
+                                         std::size_t limit, LockShown shown) const {
+    std::vector<LockView> found;
     const bool from_prefix = after.empty() || after < prefix;
     auto at = from_prefix ? waited_.lower_bound(prefix) : waited_.upper_bound(after);
     for (; at != waited_.end() && found.size() < limit && at->first.starts_with(prefix); ++at)

@@ -10,7 +10,8 @@
 
 namespace gavel::statemachine {
 
-// Who waits for one lock, by place: a map that also finds a position in O(log n).
+// Holds the waiters of one lock, ordered by Waiter::place. It is a map that also finds a waiter's
+// position in O(log n).
 class WaitQueue
     : public __gnu_pbds::tree<Revision, Ptr<Waiter>, std::less<>, __gnu_pbds::rb_tree_tag,
                               __gnu_pbds::tree_order_statistics_node_update> {

@@ -5,20 +5,20 @@
 
 namespace gavel::statemachine {
 
-void ReadyRows::add(Row row) {
+void PreparedRows::add(Row row) {
     const std::uint64_t hash = row_hash(row.key, row.value);
     hash_ += hash;
     others_.push_back({std::move(row), hash, keys_.size()});
 }
 
-void ReadyRows::add(const KeyView& key) {
+void PreparedRows::add(const KeyView& key) {
     hash_ += row_hash(key);
-    keys_.emplace_back(KeptKey::named(key.key))->set(key, Bytes(key.value), labels_);
+    keys_.emplace_back(PackedKey::create(key.key))->set(key, Bytes(key.value), labels_);
 }
 
-void ReadyRows::hand_over(const std::function<void(Row)>& row) && {
-    std::move(*this).hand_over(
-        [&row](const KeptKey::Owned& key) {
+void PreparedRows::drain(const std::function<void(Row)>& row) && {
+    std::move(*this).drain(
+        [&row](const PackedKey::Owned& key) {
             row({key_row(key->name()), key->copy()});
         },
         [&row](Row other, std::uint64_t) { row(std::move(other)); });

@@ -6,25 +6,25 @@
 #include <utility>
 #include <vector>
 
-#include "statemachine/keys/packed_key.h"
 #include "statemachine/keys/key_view.h"
+#include "statemachine/keys/packed_key.h"
 #include "statemachine/state.h"
 
 namespace gavel::statemachine {
 
-// Stored rows, with all the work of loading done that needs no machine. So several threads can
-// share that work, each with an object of its own.
-class ReadyRows {
+// Holds stored rows that have been hashed and packed, which is the part of loading that needs no
+// Machine. Several threads can share that work, each with its own object.
+class PreparedRows {
 public:
     void add(Row row);
-    void add(const KeyView& key);  // The same as its row, and quicker.
+    void add(const KeyView& key);  // This is faster than adding the key's row.
 
     std::size_t size() const { return keys_.size() + others_.size(); }
-    std::uint64_t hash() const { return hash_; }  // The sum of the rows' hashes.
+    std::uint64_t hash() const { return hash_; }  // Returns the sum of the rows' hashes.
 
-    // Gives the rows away in the order in which they came: `key` gets a KeptKey::Owned for each
-    // view, and `other` each Row with its hash.
-    void hand_over(const auto& key, const auto& other) && {
+    // Moves the rows out in the order in which they were added. `key` receives a PackedKey::Owned
+    // for each view, and `other` receives each Row with its hash.
+    void drain(const auto& key, const auto& other) && {
         std::size_t at = 0;
         for (Other& next : others_) {
             for (; at < next.keys_before; ++at) key(std::move(keys_[at]));
@@ -32,8 +32,8 @@ public:
         }
         for (; at < keys_.size(); ++at) key(std::move(keys_[at]));
     }
-    // The same as plain rows, for a reader without a machine.
-    void hand_over(const std::function<void(Row)>& row) &&;
+    // Moves the rows out as plain rows, for a reader that has no Machine.
+    void drain(const std::function<void(Row)>& row) &&;
 
 private:
     struct Other {
@@ -42,9 +42,9 @@ private:
         std::size_t keys_before{};
     };
 
-    std::vector<KeptKey::Owned> keys_;
+    std::vector<PackedKey::Owned> keys_;
     std::vector<Other> others_;
-    LatestLabels labels_;
+    LabelCache labels_;
     std::uint64_t hash_ = 0;
 };
 

@@ -2,7 +2,7 @@
 
 #include <boost/mp11/algorithm.hpp>
 
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "statemachine/rows/digest.h"
 
 namespace gavel::statemachine {

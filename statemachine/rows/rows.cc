@@ -9,7 +9,7 @@
 #include <string_view>
 #include <utility>
 
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "base/hash.h"
 #include "statemachine/limits.h"
 #include "statemachine/rows/row_hash.h"

@@ -13,12 +13,12 @@ TEST(Address, IsWrittenAsItWasRead) {
     }
 }
 
-TEST(Address, HidesNothingBehindAZeroByte) {
+TEST(Address, IsInvalidWithAZeroByte) {
     using namespace std::string_view_literals;
     EXPECT_FALSE(parse_address("[::1\0anything]:7500"sv));
 }
 
-TEST(Address, KnowsLoopbackAndWildcardsOfBothFamilies) {
+TEST(Address, RecognisesLoopbackAndWildcardsOfBothFamilies) {
     for (const char* host : {"localhost", "127.9.8.7", "::1"}) EXPECT_TRUE(is_loopback({host, 1}));
     for (const char* host : {"1.0.0.127", "127.example", "::"})
         EXPECT_FALSE(is_loopback({host, 1}));

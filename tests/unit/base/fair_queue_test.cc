@@ -7,7 +7,7 @@
 namespace gavel {
 namespace {
 
-std::string all_of(FairQueue<char>& queue) {
+std::string drain(FairQueue<char>& queue) {
     std::string order;
     while (!queue.empty()) order += queue.take_first().item;
     return order;
@@ -19,7 +19,7 @@ TEST(FairQueue, LetsLightItemsOvertakeAndKeepsTheOrderOfEqualOnes) {
     for (const char light : {'a', 'b'}) queue.push(1, light);
 
     EXPECT_EQ(queue.weight(), 202U);
-    EXPECT_EQ(all_of(queue), "abAB");
+    EXPECT_EQ(drain(queue), "abAB");
     EXPECT_EQ(queue.weight(), 0U);
 }
 
@@ -30,29 +30,29 @@ TEST(FairQueue, LetsALightItemOvertakeABurstThatHasBegun) {
 
     queue.push(1, 'a');
 
-    EXPECT_EQ(all_of(queue), "aBC");
+    EXPECT_EQ(drain(queue), "aBC");
 }
 
-TEST(FairQueue, StarvesNoHeavyItemBehindACrowdOfLightOnes) {
+TEST(FairQueue, DoesNotStarveAHeavyItemAmongManyLightOnes) {
     FairQueue<char> queue;
     for (int i = 0; i < 500; ++i) queue.push(10, 'a');
 
     queue.push(95, 'A');
 
-    EXPECT_EQ(all_of(queue).find('A'), 9U);
+    EXPECT_EQ(drain(queue).find('A'), 9U);
 }
 
-TEST(FairQueue, LetsALaneWaitForWhatItsItemReallyCost) {
+TEST(FairQueue, DelaysALaneByTheActualCostOfItsItem) {
     FairQueue<char> queue;
     for (const char seems_light : {'a', 'b'}) queue.push(1, seems_light);
     queue.push(100, 'A');
 
     queue.charge(queue.take_first().weight, 200);
 
-    EXPECT_EQ(all_of(queue), "Ab");
+    EXPECT_EQ(drain(queue), "Ab");
 }
 
-TEST(FairQueue, ForgetsTheWeightOfWhatIsTakenOut) {
+TEST(FairQueue, SubtractsTheWeightOfRemovedItems) {
     FairQueue<char> queue;
     queue.push(4, 'c');
     queue.push(1, 'a');
@@ -62,7 +62,7 @@ TEST(FairQueue, ForgetsTheWeightOfWhatIsTakenOut) {
     queue.erase_if([](char item) { return item == 'a'; });
 
     EXPECT_EQ(queue.weight(), 2U);
-    EXPECT_EQ(all_of(queue), "b");
+    EXPECT_EQ(drain(queue), "b");
 }
 
 }  // namespace

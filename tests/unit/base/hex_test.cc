@@ -5,7 +5,7 @@
 namespace gavel {
 namespace {
 
-TEST(Hex, HasAsManyDigitsAsWereAskedFor) {
+TEST(Hex, HasTheRequestedNumberOfDigits) {
     EXPECT_EQ(hex(0xABC), "0000000000000abc");
     EXPECT_EQ(hex(0xABC, 2), "bc");
 }
@@ -17,7 +17,7 @@ TEST(Hex, IsReadInEitherCaseAndWithNothingAroundIt) {
     }
 }
 
-TEST(Hex, KnowsTheDigitsThatItWrites) {
+TEST(Hex, RecognisesTheDigitsThatItWrites) {
     for (int byte = 0; byte < 256; ++byte) {
         const char c = static_cast<char>(byte);
         const bool is_digit = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');

@@ -9,11 +9,11 @@
 namespace gavel {
 namespace {
 
-TEST(Joined, StandsBehindWhatWasThere) {
+TEST(StrAppend, AppendsAllPiecesToTheExistingText) {
     std::string text = "from ";
 
-    append_joined(text, Numeral(0), std::string_view(), std::string(" to "), Numeral(UINT64_MAX),
-                  ".");
+    str_append(text, DecimalText(0), std::string_view(), std::string(" to "),
+               DecimalText(UINT64_MAX), ".");
 
     EXPECT_EQ(text, "from 0 to 18446744073709551615.");
 }

@@ -19,7 +19,7 @@ TEST(Utf8, ReadsBackEveryCodePointAndRefusesSurrogates) {
     }
 }
 
-TEST(Utf8, RefusesWhatIsCutOverlongOrBeyondUnicode) {
+TEST(Utf8, RejectsTruncatedOverlongAndOutOfRangeSequences) {
     for (const char* text : {"\x80", "\xC3", "\xE2\x82", "\xF0\x9F\x94", "\xC0\xAF", "\xE0\x9F\xBF",
                              "\xF0\x8F\xBF\xBF", "\xF4\x90\x80\x80", "\xF5\x80\x80\x80", "\xC2x"}) {
         EXPECT_FALSE(valid_utf8(text)) << text;

@@ -7,8 +7,8 @@
 namespace gavel::paxos {
 namespace {
 
-// How long a member with these commits behind it waits after that message, before it canvasses.
-std::uint64_t wait_behind(const Message& message, std::initializer_list<std::uint64_t> commits_ms) {
+// Returns how long a member with these commit times waits after the message before it canvasses.
+std::uint64_t wait_after(const Message& message, std::initializer_list<std::uint64_t> commits_ms) {
     Driven driven;
     driven.hears(m2, message);
     for (const auto took_ms : commits_ms) driven.step(Committed{took_ms});
@@ -20,11 +20,11 @@ std::uint64_t wait_behind(const Message& message, std::initializer_list<std::uin
 TEST(SlowDisk, GivesACandidateMoreTimeOnlyWhileItLasts) {
     const Prepare prepare{newer, {1}};
 
-    EXPECT_GE(wait_behind(prepare, {3'000, 3'000}), 12'000U);
-    EXPECT_LE(wait_behind(prepare, {600'000, 600'000}), 41'000U);
-    EXPECT_LE(wait_behind(prepare, {1, 3'000}), 1'000U) << "one stall";
-    EXPECT_LE(wait_behind(prepare, {3'000, 3'000, 1}), 1'000U) << "it is quick again";
-    EXPECT_LE(wait_behind(Heartbeat{newer, 1, {}}, {3'000, 3'000}), 1'000U) << "a silent leader";
+    EXPECT_GE(wait_after(prepare, {3'000, 3'000}), 12'000U);
+    EXPECT_LE(wait_after(prepare, {600'000, 600'000}), 41'000U);
+    EXPECT_LE(wait_after(prepare, {1, 3'000}), 1'000U) << "one stall";
+    EXPECT_LE(wait_after(prepare, {3'000, 3'000, 1}), 1'000U) << "it is quick again";
+    EXPECT_LE(wait_after(Heartbeat{newer, 1, {}}, {3'000, 3'000}), 1'000U) << "a silent leader";
 }
 
 TEST(SlowDisk, GivesADeadCandidateNoMoreTime) {
@@ -37,34 +37,34 @@ TEST(SlowDisk, GivesADeadCandidateNoMoreTime) {
     EXPECT_FALSE(sent<Canvass>(driven.pass(1'000)).empty());
 }
 
-TEST(SlowDisk, ExcusesALeaderOnlyWhileTheOthersAreSlowToo) {
-    for (const bool is_other_quick : {false, true}) {
+TEST(SlowDisk, GivesALeaderMoreTimeOnlyWhileTheOthersAreSlowToo) {
+    for (const bool is_other_fast : {false, true}) {
         Driven driven;
         const Ballot ballot = driven.lead();
         for (int commits = 0; commits < 2; ++commits) driven.step(Committed{3'000});
         driven.hold_disk(true);
         driven.propose("slow");
-        if (is_other_quick) driven.hears(m2, Accepted{ballot, {1}});
+        if (is_other_fast) driven.hears(m2, Accepted{ballot, {1}});
 
         for (int beat = 0; beat < 5; ++beat) {
             driven.hears(m2, HeartbeatAck{ballot, 1, {}});
             driven.pass(100);
         }
 
-        EXPECT_EQ(driven.replica().role(), is_other_quick ? Role::follower : Role::leader);
+        EXPECT_EQ(driven.replica().role(), is_other_fast ? Role::follower : Role::leader);
     }
 }
 
-TEST(SlowDisk, OfAnotherDoublesThePatienceOnceForEachBallotUntilSomebodyLeads) {
-    DiskSpeed speed(500);
-    for (const std::uint64_t patience_ms : {4'000U, 8'000U, 16'000U, 32'000U, 32'000U}) {
-        speed.on_new_ballot();
-        speed.on_late_promise();
-        speed.on_late_promise();
-        EXPECT_EQ(speed.stretched(2'000), patience_ms);
+TEST(SlowDisk, OfAnotherMemberDoublesTheTimeoutOncePerBallotUntilThereIsALeader) {
+    SlowDiskTimeouts timeouts(500);
+    for (const std::uint64_t usual_ms : {4'000U, 8'000U, 16'000U, 32'000U, 32'000U}) {
+        timeouts.on_new_ballot();
+        timeouts.on_late_promise();
+        timeouts.on_late_promise();
+        EXPECT_EQ(timeouts.candidate_timeout_ms(2'000), usual_ms);
     }
-    speed.on_leader();
-    EXPECT_EQ(speed.stretched(2'000), 2'000U);
+    timeouts.on_leader();
+    EXPECT_EQ(timeouts.candidate_timeout_ms(2'000), 2'000U);
 }
 
 }  // namespace

@@ -14,7 +14,7 @@ namespace {
 using statemachine::KeyValue;
 using SharedKey = statemachine::Ptr<KeyValue>;
 
-// Each field is absent, short or as long as it may be.
+// Returns a key in which each field is absent, short or of the maximum length.
 SharedKey any_key(Prng& prng) {
     const auto text = [&prng](std::size_t longest) {
         const std::uint64_t kind = prng.below(8);
@@ -53,7 +53,7 @@ TEST(KeyViewCodec, ReadsEveryKeyThatIsWrittenWithTheHashOfItsRow) {
     }
 }
 
-TEST(KeyViewCodec, TakesNothingThatProtobufReadsOtherwise) {
+TEST(KeyViewCodec, AcceptsNothingThatProtobufDecodesDifferently) {
     Prng prng(2);
     int taken = 0;
     for (int i = 0; i < 100'000; ++i) {
@@ -71,7 +71,7 @@ TEST(KeyViewCodec, TakesNothingThatProtobufReadsOtherwise) {
     EXPECT_LT(taken, 99'000);
 }
 
-TEST(KeyViewCodec, LeavesOddSpellingsAlone) {
+TEST(KeyViewCodec, RejectsNonCanonicalEncodings) {
     using namespace std::string_literals;
     EXPECT_TRUE(view_key_row("\x28\x01"s));
     EXPECT_FALSE(view_key_row("\x28\x00"s)) << "a default";

@@ -16,7 +16,8 @@ TEST(LegacyHealth, UsesTheFieldsThatReleasedMembersKnow) {
     const MemberReport report{.volume = VolumeState::unwritable, .needs_snapshot = true};
     const Condition condition{.alarms = {make_alarm(AlarmCode::snapshot_installing)}};
 
-    // Field 18 with the hashes {4, 1} and {3, 2}; field 18 with {2, 5}; field 26 with one text.
+    // The bytes are field 18 with the hashes {4, 1} and {3, 2}, field 18 with {2, 5}, and field 26
+    // with one text.
     EXPECT_EQ(encode_for(7, report),
               "\x92\x01\x1a\x22\x0b\x08\x04\x11\x01\0\0\0\0\0\0\0"
               "\x22\x0b\x08\x03\x11\x02\0\0\0\0\0\0\0"sv);

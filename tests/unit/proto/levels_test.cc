@@ -18,7 +18,7 @@ TEST(LevelsInAVersion, AreReadAsTheyWereWrittenAndAreOneWithoutThem) {
     }
 }
 
-TEST(CodecAtLevelOne, NeitherWritesNorReadsWhatLevelTwoBrought) {
+TEST(CodecAtLevelOne, RejectsTheAdditionsOfLevelTwo) {
     for (const Entry& entry : {Entry{.command = RaiseLevel{2, 1}},
                                Entry{.command = ChangeMembers{1, {SetRole{}, SetAddress{1, "a"}}}},
                                Entry{.command = ChangeMembers{1, {AddMember{.newest_level = 2}}}},
@@ -32,7 +32,7 @@ TEST(CodecAtLevelOne, NeitherWritesNorReadsWhatLevelTwoBrought) {
     }
 }
 
-TEST(CodecAtLevelTwo, NeitherWritesNorReadsWhatLevelThreeBrought) {
+TEST(CodecAtLevelTwo, RejectsTheAdditionsOfLevelThree) {
     for (const Entry& entry : {Entry{.command = ChangeAccess{}}, Entry{.command = NoteTokenUses{}},
                                Entry{.command = ErasePast{"k"}},
                                Entry{.command = PutKey{}, .caller = {Caller::By::socket}}}) {
@@ -43,7 +43,7 @@ TEST(CodecAtLevelTwo, NeitherWritesNorReadsWhatLevelThreeBrought) {
     }
 }
 
-TEST(CodecAtLevelThree, NeitherWritesNorReadsWhatLevelFourBrought) {
+TEST(CodecAtLevelThree, RejectsTheAdditionsOfLevelFour) {
     for (const Entry& entry : {Entry{.command = ChangeMembers{.author = "ann"}},
                                Entry{.command = ChangeMembers{.reason = "why"}},
                                Entry{.command = RollBack{.if_as_at = 0}}}) {
@@ -55,7 +55,7 @@ TEST(CodecAtLevelThree, NeitherWritesNorReadsWhatLevelFourBrought) {
     EXPECT_EQ(level_of(PeerMessage(Condition{})), 4U);
 }
 
-TEST(CodecAtLevelSeven, NeitherWritesNorReadsWhatLevelEightBrought) {
+TEST(CodecAtLevelSeven, RejectsTheAdditionsOfLevelEight) {
     for (const Entry& entry :
          {Entry{.idempotency = IdempotencyKey{"k", 1, true}, .command = PutKey{.key = "k"}},
           Entry{.command = AcquireLock{.session_name = "s"}},
@@ -67,7 +67,7 @@ TEST(CodecAtLevelSeven, NeitherWritesNorReadsWhatLevelEightBrought) {
     }
 }
 
-TEST(CodecAtLevelFour, NeitherWritesNorReadsWhatLevelFiveBrought) {
+TEST(CodecAtLevelFour, RejectsTheAdditionsOfLevelFive) {
     for (const Entry& entry :
          {Entry{.command = AcquireLock{.leave_after = 1}},
           Entry{.command = AcquireLocks{.locks = {{.name = "a"}}, .leave_after = 1}},
@@ -80,7 +80,7 @@ TEST(CodecAtLevelFour, NeitherWritesNorReadsWhatLevelFiveBrought) {
     }
 }
 
-TEST(CodecAtLevelFive, NeitherWritesNorReadsWhatLevelSixBrought) {
+TEST(CodecAtLevelFive, RejectsTheAdditionsOfLevelSix) {
     for (const Entry& entry : {Entry{.command = ConsulTransact{}}, Entry{.command = EndKeyDelays{}},
                                Entry{.command = OpenSession{.consul = ConsulTerms{}}}}) {
         EXPECT_FALSE(encode_at(5, entry));
@@ -90,7 +90,7 @@ TEST(CodecAtLevelFive, NeitherWritesNorReadsWhatLevelSixBrought) {
     }
 }
 
-TEST(CodecAtLevelTwo, RefusesALevelThatThisProgramDoesNotKnow) {
+TEST(CodecAtLevelTwo, RejectsAnUnsupportedLevel) {
     EXPECT_FALSE(decode_entry(encode(Entry{.command = RaiseLevel{newest_level + 1, 1}})));
     EXPECT_FALSE(decode_globals(encode(Globals{.level = newest_level + 1})));
 }

@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 
 #include "driver.h"
-#include "statemachine/access/book.h"
+#include "statemachine/access/access_state.h"
 
 namespace gavel::statemachine {
 namespace {
@@ -33,8 +33,9 @@ protected:
         change(AddToken{++tokens, std::string(token_digest_bytes, 'd'), identity, "", "", ttl});
         return {.by = Caller::By::token, .token = tokens};
     }
-    // With a policy of its name.
-    Caller enrol(const std::string& name, std::vector<Rule> rules, Allowance allowance = {}) {
+    // Creates an identity and a policy with the same name, and returns a caller with a new token.
+    Caller add_identity(const std::string& name, std::vector<Rule> rules,
+                        Allowance allowance = {}) {
         change(EnableAccess{});
         change(SetPolicy{{name, std::move(rules)}});
         change(SetIdentity{{name, {name}, {}, allowance}});
@@ -58,7 +59,7 @@ protected:
     TokenId tokens = 0;
 };
 
-TEST_F(Access, JudgesEachCommandByItsRules) {
+TEST_F(Access, AuthorisesEachCommandByItsRules) {
     const auto keys = [](const char* name, Verbs verbs) {
         return Rule{Realm::config, name, verbs};
     };
@@ -120,15 +121,16 @@ TEST_F(Access, JudgesEachCommandByItsRules) {
 
     for (std::size_t row = 0; row < table.size(); ++row) {
         const Case& one = table[row];
-        const Caller caller = enrol("app", one.rules);
+        const Caller caller = add_identity("app", one.rules);
         EXPECT_EQ(!driver.machine().denial(caller, one.command), one.is_allowed) << "row " << row;
         EXPECT_FALSE(driver.machine().denial(socket, one.command)) << "row " << row;
     }
 }
 
-TEST_F(Access, GuardsThePastThatARollbackComparesWithFromLevel7On) {
-    const Caller writer = enrol("writer", {{Realm::config, "", verb::read | verb::write}});
-    const Caller historian = enrol("historian", {{Realm::config, "", verbs_of(Realm::config)}});
+TEST_F(Access, RequiresTheHistoryVerbForARollbackConditionFromLevel7On) {
+    const Caller writer = add_identity("writer", {{Realm::config, "", verb::read | verb::write}});
+    const Caller historian =
+        add_identity("historian", {{Realm::config, "", verbs_of(Realm::config)}});
     const Revision old = driver.machine().applied();
     for (const char* value : {"one", "two"}) as(socket, PutKey{.key = "k", .value = value});
     as(socket, ErasePast{"k"});
@@ -142,7 +144,7 @@ TEST_F(Access, GuardsThePastThatARollbackComparesWithFromLevel7On) {
     }
 }
 
-TEST_F(Access, IsSwitchedOnOnlyAtTheSocketAndLeavesNoRowBefore) {
+TEST_F(Access, IsEnabledOnlyAtTheSocketAndHasNoRowsBefore) {
     EXPECT_EQ(as({}, ChangeAccess{EnableAccess{}}), Outcome(Denied{Why::not_at_socket}));
     EXPECT_EQ(change(SetPolicy{{"p"}}), Outcome(AccessRefused{Reason::off}));
     for (const Row& row : driver.machine().rows()) EXPECT_NE(row.key.table, Table::access);
@@ -153,7 +155,7 @@ TEST_F(Access, IsSwitchedOnOnlyAtTheSocketAndLeavesNoRowBefore) {
     EXPECT_EQ(as({}, ChangeAccess{SetPolicy{{"p"}}}), Outcome(Denied{Why::not_operator}));
 }
 
-TEST_F(Access, EndsTheWaitsOfAnonymousWhenItBeginsClosed) {
+TEST_F(Access, CancelsAnonymousWaitsWhenEnabledClosed) {
     for (int i = 0; i < 2; ++i) as({}, acquire(open({})));
 
     change(EnableAccess{.is_closed = true});
@@ -161,9 +163,10 @@ TEST_F(Access, EndsTheWaitsOfAnonymousWhenItBeginsClosed) {
     EXPECT_THAT(driver.machine().waiters(), testing::IsEmpty());
 }
 
-TEST_F(Access, PassesOverAWaiterWhoseRightHasEndedAndLeavesTheHolderAlone) {
-    const Caller first = enrol("first", all_locks), second = enrol("second", all_locks),
-                 third = enrol("third", all_locks);
+TEST_F(Access, SkipsARevokedWaiterAndKeepsTheHolder) {
+    const Caller first = add_identity("first", all_locks),
+                 second = add_identity("second", all_locks),
+                 third = add_identity("third", all_locks);
     const SessionId holds = open(first), loses = open(second), stays = open(third);
     as(first, acquire(holds));
     as(second, acquire(loses));
@@ -178,8 +181,8 @@ TEST_F(Access, PassesOverAWaiterWhoseRightHasEndedAndLeavesTheHolderAlone) {
     EXPECT_EQ(holder(), stays);
 }
 
-TEST_F(Access, EndsSessionsAtOnceOnlyWhenToldTo) {
-    const Caller app = enrol("app", all_locks), other = enrol("other", all_locks);
+TEST_F(Access, EndsSessionsImmediatelyOnlyOnRequest) {
+    const Caller app = add_identity("app", all_locks), other = add_identity("other", all_locks);
     const SessionId own = open(app), others = open(other);
     as(app, acquire(own));
     as(other, acquire(others));
@@ -188,13 +191,13 @@ TEST_F(Access, EndsSessionsAtOnceOnlyWhenToldTo) {
     EXPECT_EQ(holder(), others);
     change(RemoveIdentity{"other"});
     EXPECT_EQ(holder(), others);
-    EXPECT_EQ(driver.machine().denial_of_keep_alive(enrol("other", all_locks), others),
+    EXPECT_EQ(driver.machine().denial_of_keep_alive(add_identity("other", all_locks), others),
               Denied{Why::not_owner})
         << "a later identity of that name inherits nothing";
 }
 
-TEST_F(Access, KeepsASessionToItsOwner) {
-    const Caller app = enrol("app", all_locks), other = enrol("other", all_locks);
+TEST_F(Access, RestrictsASessionToItsOwner) {
+    const Caller app = add_identity("app", all_locks), other = add_identity("other", all_locks);
     const SessionId session = open(app);
     const Token token = std::get<LockGranted>(as(app, acquire(session))).token;
     const Outcome not_owner = Denied{Why::not_owner};
@@ -212,7 +215,7 @@ TEST_F(Access, LetsAClientWithItsFirstTokenKeepItsLockAndRepeatItsWrite) {
     const SessionId session = open({});
     as({}, acquire(session));
     const Applied written = run({}, PutKey{.key = "k"}, "once");
-    const Caller app = enrol("app", {all_locks[0], {Realm::config, "k", verb::write}});
+    const Caller app = add_identity("app", {all_locks[0], {Realm::config, "k", verb::write}});
     change(SetIdentity{{"anonymous"}});
 
     EXPECT_EQ(run(app, PutKey{.key = "k"}, "once").revision, written.revision);
@@ -222,21 +225,21 @@ TEST_F(Access, LetsAClientWithItsFirstTokenKeepItsLockAndRepeatItsWrite) {
     EXPECT_FALSE(is_denied(as({}, ReleaseLock{.name = "l", .session = session})));
 }
 
-TEST_F(Access, LetsNobodyEndASessionOfAnonymousWhoMayNotHaveItsLocks) {
+TEST_F(Access, RequiresTheRightsToItsLocksToEndAnAnonymousSession) {
     const SessionId session = open({});
     as({}, acquire(session));
-    const Caller other = enrol("other", {{Realm::locks, "other", verb::acquire}});
+    const Caller other = add_identity("other", {{Realm::locks, "other", verb::acquire}});
 
     const SessionId waits = open({});
     as({}, acquire(waits));
 
     EXPECT_TRUE(is_denied(as(other, EndSession{session})));
     EXPECT_TRUE(is_denied(as(other, EndSession{waits})));
-    EXPECT_FALSE(is_denied(as(enrol("app", all_locks), EndSession{session})));
+    EXPECT_FALSE(is_denied(as(add_identity("app", all_locks), EndSession{session})));
 }
 
-TEST_F(Access, LetsNobodyAskASessionToLetGoOfMoreThanItMayTake) {
-    driver.run(RaiseLevel{courtesy_level, driver.machine().globals().epochs.back().number});
+TEST_F(Access, RequiresTheRightsToAllLocksAndKeysToDismissASession) {
+    driver.run(RaiseLevel{graceful_locks_level, driver.machine().globals().epochs.back().number});
     const SessionId session = open({});
     as({}, acquire(session));
     as({}, AcquireLock{.name = "m", .session = session});
@@ -244,22 +247,23 @@ TEST_F(Access, LetsNobodyAskASessionToLetGoOfMoreThanItMayTake) {
     const ReleaseLock asks{.name = "l", .force = true, .asks_first = true};
     const Rule keys{Realm::config, "", verb::write}, locks{Realm::locks, "", verb::break_lock};
 
-    EXPECT_TRUE(is_denied(as(enrol("a", {keys, {Realm::locks, "l", verb::break_lock}}), asks)));
-    EXPECT_TRUE(is_denied(as(enrol("b", {locks}), asks)));
-    EXPECT_FALSE(is_denied(as(enrol("c", {keys, locks}), asks)));
+    EXPECT_TRUE(
+        is_denied(as(add_identity("a", {keys, {Realm::locks, "l", verb::break_lock}}), asks)));
+    EXPECT_TRUE(is_denied(as(add_identity("b", {locks}), asks)));
+    EXPECT_FALSE(is_denied(as(add_identity("c", {keys, locks}), asks)));
 }
 
-TEST_F(Access, LetsNoStrangersKeyKeepAClientFromItsSessionOfBefore) {
+TEST_F(Access, LetsAClientKeepItsAnonymousSessionDespiteAnotherIdentitysKey) {
     const SessionId session = open({});
-    as(enrol("stranger", {{Realm::config, "k", verb::write}}),
+    as(add_identity("stranger", {{Realm::config, "k", verb::write}}),
        PutKey{.key = "k", .session = session});
 
-    EXPECT_FALSE(driver.machine().denial_of_keep_alive(enrol("app", all_locks), session));
+    EXPECT_FALSE(driver.machine().denial_of_keep_alive(add_identity("app", all_locks), session));
 }
 
 TEST_F(Access, BreaksNoLockWithoutItsIdempotencyKey) {
     const Caller app =
-        enrol("app", {{Realm::locks, "", verb::break_lock}}, {.idempotency_keys = 1});
+        add_identity("app", {{Realm::locks, "", verb::break_lock}}, {.idempotency_keys = 1});
     const ReleaseLock breaks{.name = "l", .force = true};
     for (const char* key : {"a", "b"}) run(app, breaks, key);
 
@@ -268,7 +272,7 @@ TEST_F(Access, BreaksNoLockWithoutItsIdempotencyKey) {
 }
 
 TEST_F(Access, ExemptsAnOwnerOnlyForWhatItHas) {
-    const Caller app = enrol("app", all_locks);
+    const Caller app = add_identity("app", all_locks);
     const SessionId session = open(app);
     change(SetPolicy{{"app"}});
 
@@ -276,7 +280,7 @@ TEST_F(Access, ExemptsAnOwnerOnlyForWhatItHas) {
 }
 
 TEST_F(Access, KeepsAWaitThatWasRepeatedWithTheNextToken) {
-    const Caller old = enrol("app", all_locks), next = token_for("app");
+    const Caller old = add_identity("app", all_locks), next = token_for("app");
     as(old, acquire(open(old)));
     const SessionId waits = open(old);
     run(old, acquire(waits), "once");
@@ -287,7 +291,7 @@ TEST_F(Access, KeepsAWaitThatWasRepeatedWithTheNextToken) {
     EXPECT_EQ(driver.machine().position("l", waits), 1U);
 }
 
-TEST_F(Access, EndsTheSessionsOfACertificateThatIsTakenAwayNow) {
+TEST_F(Access, EndsTheSessionsOfACertificateThatIsRevokedImmediately) {
     change(EnableAccess{});
     change(SetIdentity{{"app", {"everything"}, {"cn:app"}}});
     open({.by = Caller::By::certificate, .names = {"cn:app"}});
@@ -296,8 +300,8 @@ TEST_F(Access, EndsTheSessionsOfACertificateThatIsTakenAwayNow) {
               Outcome(AccessChanged{.sessions_ended = 1}));
 }
 
-// The member that took the request was behind.
-TEST_F(Access, JudgesACertificateByTheMostTellingNameThatIsListedNow) {
+// The member that received the request may have had an older state.
+TEST_F(Access, IdentifiesACertificateByItsMostSpecificCurrentlyListedName) {
     change(EnableAccess{});
     change(SetIdentity{{"wide", {"everything"}, {"cn:a"}}});
     const Caller listed{.by = Caller::By::certificate, .names = {"dns:a", "cn:a"}};
@@ -326,10 +330,10 @@ TEST_F(Access, KeepsTheWaitOfACertificateWhileItsIdentityListsOneOfItsNames) {
     EXPECT_EQ(driver.machine().queue_length("l"), 0U);
 }
 
-TEST_F(Access, ShutsOutAndLetsGoThoughNoIdempotencyKeyHasRoom) {
+TEST_F(Access, RevokesTokensAndEndsSessionsWhileTheIdempotencyTableIsFull) {
     driver = Driver({.idempotency_keys = 1});
     driver.run(RaiseLevel{access_level, driver.machine().globals().epochs.back().number});
-    const Caller app = enrol("app", all_locks);
+    const Caller app = add_identity("app", all_locks);
     const SessionId session = open(app);
     run(app, ReleaseLock{.name = "l", .session = session}, "fills");
 
@@ -340,7 +344,7 @@ TEST_F(Access, ShutsOutAndLetsGoThoughNoIdempotencyKeyHasRoom) {
 
 TEST_F(Access, KeepsIdempotencyKeysOfIdentitiesApart) {
     const std::vector<Rule> writes{{Realm::config, "", verb::write}};
-    const Caller one = enrol("one", writes), other = enrol("other", writes);
+    const Caller one = add_identity("one", writes), other = add_identity("other", writes);
     run(one, PutKey{.key = "k"}, "once");
     driver.restart();
 
@@ -349,8 +353,8 @@ TEST_F(Access, KeepsIdempotencyKeysOfIdentitiesApart) {
     EXPECT_EQ(driver.machine().key("k")->identity, "other");
 }
 
-TEST_F(Access, EndsATokenByElapsedTimeAndNotByADate) {
-    enrol("app", all_locks);
+TEST_F(Access, ExpiresATokenByElapsedTimeAndNotByADate) {
+    add_identity("app", all_locks);
     const Caller brief = token_for("app", 5'000);
     driver.run(Entry{.stamp = 4'000'000'000'000,
                      .command = NoteTokenUses{},
@@ -379,10 +383,11 @@ TEST_F(Access, NeverLosesItsLastOperator) {
     EXPECT_EQ(change(RemoveToken{admin.token}), Outcome(AccessChanged{}));
 }
 
-TEST_F(Access, HoldsAnIdentityToItsAllowanceButLetsItRelease) {
+TEST_F(Access, EnforcesAnAllowanceButStillAllowsReleases) {
     using What = LimitReached::What;
-    const Caller app = enrol("app", all_locks, {.sessions = 2, .idempotency_keys = 1, .waits = 1});
-    const Caller other = enrol("other", all_locks);
+    const Caller app =
+        add_identity("app", all_locks, {.sessions = 2, .idempotency_keys = 1, .waits = 1});
+    const Caller other = add_identity("other", all_locks);
     const SessionId first = open(app), second = open(app);
     as(other, acquire(open(other)));
 

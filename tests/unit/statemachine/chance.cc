@@ -19,7 +19,7 @@ Entry Chance::entry(const Machine& machine) {
     if (machine.globals().level >= consul_level) add_level_6(machine, entry);
     if (level_ >= access_level) add_level_3(machine, entry);
     if (machine.globals().level >= signature_level) add_level_4(machine, entry);
-    if (machine.globals().level >= courtesy_level) add_level_5(entry);
+    if (machine.globals().level >= graceful_locks_level) add_level_5(entry);
     if (level_ >= sequence_level) add_level_8(machine, entry);
     if (prng_.chance(10) && !sent_.empty()) return sent_[prng_.below(sent_.size())];
     sent_.push_back(entry);

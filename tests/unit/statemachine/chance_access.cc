@@ -1,11 +1,11 @@
-// Chance: who calls, and what changes access (level 3).
+// These functions of Chance choose callers and changes of access control (level 3).
 
 #include <array>
 #include <iterator>
 #include <type_traits>
 
 #include "chance.h"
-#include "statemachine/access/book.h"
+#include "statemachine/access/access_state.h"
 
 namespace gavel::statemachine {
 namespace {
@@ -22,7 +22,7 @@ SessionId session_named_by(const Command& command) {
     return std::visit(of, command);
 }
 
-bool is_the_clusters_own(const Command& command) {
+bool is_internal_command(const Command& command) {
     const auto is_own = []<class Kind>(const Kind&) {
         return OneOf<Kind, LeaderStart, ExpireSession, ExpireSessions, LeaveQueue, EndLockDelay,
                      EndKeyDelays, PinMembers, RaiseLevel>;
@@ -33,7 +33,7 @@ bool is_the_clusters_own(const Command& command) {
 }  // namespace
 
 void Chance::add_level_3(const Machine& machine, Entry& entry) {
-    if (machine.globals().level < access_level || is_the_clusters_own(entry.command)) return;
+    if (machine.globals().level < access_level || is_internal_command(entry.command)) return;
     const Caller at_socket{.by = Caller::By::socket};
     entry.caller = caller(machine, session_named_by(entry.command));
     if (percent(machine.access()->is_on() ? 1 : 15)) {
@@ -45,9 +45,9 @@ void Chance::add_level_3(const Machine& machine, Entry& entry) {
         entry.command = access_change(machine);
         if (percent(85)) entry.caller = at_socket;
     } else if (percent(6)) {
-        NoteTokenUses note;
-        while (percent(40)) note.tokens.push_back(prng_.below(8));
-        entry.command = note;
+        NoteTokenUses uses;
+        while (percent(40)) uses.tokens.push_back(prng_.below(8));
+        entry.command = uses;
         entry.caller = {};
     } else if (percent(1)) {
         entry.command = ErasePast{name("key/", 8)};
@@ -62,14 +62,14 @@ void Chance::add_level_3(const Machine& machine, Entry& entry) {
     }
 }
 
-// Mostly the owner of the session, or hardly anything would be allowed.
+// Usually returns the session's owner, because almost every command would be denied otherwise.
 Caller Chance::caller(const Machine& machine, SessionId session) {
-    const AccessBook& book = *machine.access();
+    const AccessState& access = *machine.access();
     if (const auto named = machine.session(session); named != nullptr && percent(75)) {
         if (named->owner == socket_id) return {.by = Caller::By::socket};
-        for (const auto& [id, token] : book.tokens) {
+        for (const auto& [id, token] : access.tokens) {
             Caller by_token{.by = Caller::By::token, .token = id};
-            if (book.rights_of(by_token)->id() == named->owner) return by_token;
+            if (access.rights_of(by_token)->id() == named->owner) return by_token;
         }
     }
     const std::uint64_t dice = prng_.below(100);
@@ -80,9 +80,10 @@ Caller Chance::caller(const Machine& machine, SessionId session) {
         if (dice < 44) caller.names.push_back(name("cn:c", 3));
         return caller;
     }
-    if (dice < 54 || book.tokens.empty()) return {.by = Caller::By::token, .token = prng_.below(8)};
-    const auto which = static_cast<std::ptrdiff_t>(prng_.below(book.tokens.size()));
-    return {.by = Caller::By::token, .token = std::next(book.tokens.begin(), which)->first};
+    if (dice < 54 || access.tokens.empty())
+        return {.by = Caller::By::token, .token = prng_.below(8)};
+    const auto which = static_cast<std::ptrdiff_t>(prng_.below(access.tokens.size()));
+    return {.by = Caller::By::token, .token = std::next(access.tokens.begin(), which)->first};
 }
 
 Policy Chance::policy() {

@@ -10,13 +10,15 @@ namespace {
 
 using testing::Eq;
 
-// What the repeat of a request is told that was executed before.
-struct Repeat : testing::Test {
-    void first(Command asked) {
-        command = std::move(asked);
+// Tests the response to the retry of a request that has already been executed.
+struct Retry : testing::Test {
+    void first(Command requested) {
+        command = std::move(requested);
         outcome = driver.outcome(command);
     }
-    std::optional<Outcome> over() const { return over_since(driver.machine(), command, outcome); }
+    std::optional<Outcome> superseding() const {
+        return superseding_outcome(driver.machine(), command, outcome);
+    }
 
     Driver driver;
     SessionId one = driver.open(), two = driver.open();
@@ -24,30 +26,31 @@ struct Repeat : testing::Test {
     Outcome outcome{};
 };
 
-TEST_F(Repeat, OfAnAcquireIsGrantedTheLockForAsLongAsThatIsHeld) {
+TEST_F(Retry, OfAnAcquireIsGrantedTheLockForAsLongAsThatIsHeld) {
     first(AcquireLock{.name = "x", .session = one});
-    EXPECT_THAT(over(), Eq(std::nullopt));
+    EXPECT_THAT(superseding(), Eq(std::nullopt));
 
     driver.run(ReleaseLock{.name = "x", .session = one});
-    EXPECT_THAT(over(), Eq(Outcome{StaleToken{0}}));
+    EXPECT_THAT(superseding(), Eq(Outcome{StaleToken{0}}));
 
     const Token other = driver.lock("x", two);
-    EXPECT_THAT(over(), Eq(Outcome{StaleToken{other}}));
+    EXPECT_THAT(superseding(), Eq(Outcome{StaleToken{other}}));
 
     driver.run(ReleaseLock{.name = "x", .session = two});
-    const Token anew = driver.lock("x", one);
-    EXPECT_THAT(over(), Eq(Outcome{StaleToken{anew}})) << "its own, but by another grant";
+    const Token regranted = driver.lock("x", one);
+    EXPECT_THAT(superseding(), Eq(Outcome{StaleToken{regranted}}))
+        << "its own, but by another grant";
 }
 
-TEST_F(Repeat, OfAnAcquireIsToldThatItsSessionHasLostTheLock) {
+TEST_F(Retry, OfAnAcquireReportsThatItsSessionHasLostTheLock) {
     first(AcquireLock{.name = "x", .session = one});
 
     driver.run(EndSession{one});
 
-    EXPECT_THAT(over(), Eq(Outcome{StaleToken{0}}));
+    EXPECT_THAT(superseding(), Eq(Outcome{StaleToken{0}}));
 }
 
-TEST_F(Repeat, OfAnAcquireIsToldThatItsSessionHasEndedThoughTheLockIsNotFreeYet) {
+TEST_F(Retry, OfAnAcquireReportsAnEndedSessionBeforeTheLockIsReleased) {
     driver = Driver({.ended_per_command = 1});
     one = driver.open();
     driver.lock("a", one);
@@ -56,35 +59,35 @@ TEST_F(Repeat, OfAnAcquireIsToldThatItsSessionHasEndedThoughTheLockIsNotFreeYet)
     ASSERT_THAT(driver.outcome(EndSession{one}), Eq(Outcome{SessionEnding{1}}));
 
     ASSERT_TRUE(driver.machine().holder("x", one));
-    EXPECT_THAT(over(), Eq(Outcome{StaleToken{0}}));
+    EXPECT_THAT(superseding(), Eq(Outcome{StaleToken{0}}));
 }
 
-TEST_F(Repeat, OfAnAcquireThatMadeItsSessionIsToldOfNoOther) {
+TEST_F(Retry, OfAnAcquireThatCreatedItsSessionDoesNotNameIt) {
     first(AcquireLock{.name = "x", .ttl = 1'000});
-    const SessionId made = std::get<LockGranted>(outcome).session;
-    EXPECT_THAT(over(), Eq(std::nullopt));
-    driver.run(EndSession{made});
-    EXPECT_THAT(over(), Eq(Outcome{StaleToken{0}}));
+    const SessionId created = std::get<LockGranted>(outcome).session;
+    EXPECT_THAT(superseding(), Eq(std::nullopt));
+    driver.run(EndSession{created});
+    EXPECT_THAT(superseding(), Eq(Outcome{StaleToken{0}}));
 
-    // It ended while it waited.
-    outcome = SessionNotFound{made};
+    // The session ended during the wait.
+    outcome = SessionNotFound{created};
     const Token token = driver.lock("x", two);
-    EXPECT_THAT(over(), Eq(Outcome{StaleToken{token}}));
-    command = AcquireLock{.name = "x", .session = made};
-    EXPECT_THAT(over(), Eq(std::nullopt)) << "that one the client has named itself";
+    EXPECT_THAT(superseding(), Eq(Outcome{StaleToken{token}}));
+    command = AcquireLock{.name = "x", .session = created};
+    EXPECT_THAT(superseding(), Eq(std::nullopt)) << "that one the client has named itself";
 }
 
-TEST_F(Repeat, OfAnAcquireOfSeveralIsGrantedAllOrNone) {
+TEST_F(Retry, OfAnAcquireOfSeveralIsGrantedAllOrNone) {
     first(AcquireLocks{.session = one, .locks = {{"x"}, {"y"}}});
-    EXPECT_THAT(over(), Eq(std::nullopt));
+    EXPECT_THAT(superseding(), Eq(std::nullopt));
 
     driver.run(ReleaseLock{.name = "y", .session = one});
 
-    EXPECT_THAT(over(), Eq(Outcome{StaleToken{0}}));
+    EXPECT_THAT(superseding(), Eq(Outcome{StaleToken{0}}));
 }
 
-// Those who were granted it together have one token.
-TEST_F(Repeat, OfASharerIsNotToldThatAnotherOneHoldsTheLock) {
+// Sessions that were granted the lock together have the same token.
+TEST_F(Retry, OfASharedAcquireIsNotGrantedBecauseAnotherSessionHasItsToken) {
     const SessionId writer = driver.open();
     driver.lock("x", writer);
     driver.queue_shared("x", one);
@@ -92,68 +95,68 @@ TEST_F(Repeat, OfASharerIsNotToldThatAnotherOneHoldsTheLock) {
     const Token token = driver.run(ReleaseLock{.name = "x", .session = writer}).revision;
     command = AcquireLock{.name = "x", .session = one, .wait = 1'000, .mode = LockMode::shared};
     outcome = LockGranted{.token = token, .since = driver.now(), .fresh = true};
-    ASSERT_THAT(over(), Eq(std::nullopt));
+    ASSERT_THAT(superseding(), Eq(std::nullopt));
 
     driver.run(ReleaseLock{.name = "x", .session = one});
 
     EXPECT_TRUE(driver.machine().is_live("x", token));
-    EXPECT_THAT(over(), Eq(Outcome{StaleToken{token}}));
+    EXPECT_THAT(superseding(), Eq(Outcome{StaleToken{token}}));
 }
 
-TEST_F(Repeat, OfAnEphemeralPutIsToldThatItsSessionHasEnded) {
+TEST_F(Retry, OfAnEphemeralPutReportsThatItsSessionHasEnded) {
     first(PutKey{.key = "a", .value = "1", .session = one});
-    EXPECT_THAT(over(), Eq(std::nullopt));
+    EXPECT_THAT(superseding(), Eq(std::nullopt));
 
     driver.run(EndSession{one});
 
-    EXPECT_THAT(over(), Eq(Outcome{SessionNotFound{one}}));
+    EXPECT_THAT(superseding(), Eq(Outcome{SessionNotFound{one}}));
 }
 
-// An election, perhaps: nobody may go on believing that he was elected.
-TEST_F(Repeat, OfATransactionIsToldThatASessionOfItsKeysHasEnded) {
+// The transaction may be an election, so the client must not go on believing that it was elected.
+TEST_F(Retry, OfATransactionReportsThatASessionOfItsKeysHasEnded) {
     const PutOperation own{.key = "a", .value = "1", .session = one};
     first(Transact{.compares = {{.kind = Compare::Kind::absent, .name = "a"}},
                    .then = {own},
                    .otherwise = {GetOperation{"a"}}});
-    EXPECT_THAT(over(), Eq(std::nullopt));
+    EXPECT_THAT(superseding(), Eq(std::nullopt));
     driver.run(EndSession{one});
-    EXPECT_THAT(over(), Eq(Outcome{SessionNotFound{one}}));
+    EXPECT_THAT(superseding(), Eq(Outcome{SessionNotFound{one}}));
 
     using Result = Transacted::Result;
     outcome = Transacted{.succeeded = false, .results = {Result{Result::Kind::got, 3}}};
-    EXPECT_THAT(over(), Eq(std::nullopt)) << "it has put nothing";
+    EXPECT_THAT(superseding(), Eq(std::nullopt)) << "it has put nothing";
 }
 
-TEST_F(Repeat, IsToldWhatWasDoneWhateverBecameOfIt) {
+TEST_F(Retry, KeepsAnOutcomeThatOnlyDescribesThePast) {
     first(PutKey{.key = "a", .value = "1"});
     driver.run(DeleteKey{.key = "a"});
-    EXPECT_THAT(over(), Eq(std::nullopt));
+    EXPECT_THAT(superseding(), Eq(std::nullopt));
 
     driver.lock("x", one);
     first(ReleaseLock{.name = "x", .session = one});
     driver.lock("x", one);
-    EXPECT_THAT(over(), Eq(std::nullopt));
+    EXPECT_THAT(superseding(), Eq(std::nullopt));
 
     first(AcquireLock{.name = "x", .session = two});
     driver.run(ReleaseLock{.name = "x", .session = one});
-    EXPECT_THAT(over(), Eq(std::nullopt)) << "it was refused";
+    EXPECT_THAT(superseding(), Eq(std::nullopt)) << "it was refused";
 }
 
-TEST_F(Repeat, IsAsOfTodayWhereItSaysWhoHoldsALock) {
+TEST_F(Retry, IsAsOfTheCurrentRevisionIfItReportsAGrant) {
     driver.lock("x", one);
     first(AcquireLock{.name = "x", .session = two, .wait = 1'000});
-    const Revision asked = driver.machine().applied();
+    const Revision requested = driver.machine().applied();
     driver.run(ReleaseLock{.name = "x", .session = one});
     const Token token = driver.machine().holder("x", two)->token;
 
     const Applied again{
-        .revision = asked, .repeated = true, .outcome = LockGranted{.token = token}};
-    EXPECT_GE(told(driver.machine(), command, again).as_of, token);
-    const Applied refused{.revision = asked, .repeated = true, .outcome = LockHeld{}};
-    EXPECT_EQ(told(driver.machine(), command, refused).as_of, asked);
+        .revision = requested, .repeated = true, .outcome = LockGranted{.token = token}};
+    EXPECT_GE(client_response(driver.machine(), command, again).as_of, token);
+    const Applied refused{.revision = requested, .repeated = true, .outcome = LockHeld{}};
+    EXPECT_EQ(client_response(driver.machine(), command, refused).as_of, requested);
 }
 
-TEST_F(Repeat, IsToldThatNoGrantOutlivesItsCluster) {
+TEST_F(Retry, ReportsALostGrantAfterADisasterRecovery) {
     first(AcquireLock{.name = "x", .session = one});
     const Refounding fresh = refound(driver.machine(), 2'000'000'000'000,
                                      {.id = 9, .name = "phoenix", .incarnation = 77});
@@ -161,7 +164,7 @@ TEST_F(Repeat, IsToldThatNoGrantOutlivesItsCluster) {
     for (const Row& row : fresh.rows) machine.load(row);
     ASSERT_TRUE(machine.finish_load(fresh.globals));
 
-    EXPECT_THAT(over_since(machine, command, outcome), Eq(Outcome{StaleToken{0}}));
+    EXPECT_THAT(superseding_outcome(machine, command, outcome), Eq(Outcome{StaleToken{0}}));
 }
 
 }  // namespace

@@ -39,7 +39,7 @@ private:
     Driver driver_{{.locks_held = 2, .deleted_at_once = 2}};
 };
 
-TEST_F(ConsulKeys, WakeNobodyByTheSameValueAgain) {
+TEST_F(ConsulKeys, CreateNoEventForAnUnchangedValue) {
     run({.key = "k", .value = "v", .flags = 1});
 
     EXPECT_THAT(driver().run(ConsulTransact{{{.key = "k", .value = "v", .flags = 1}}}).events,
@@ -85,7 +85,7 @@ TEST_F(ConsulKeys, AreReleasedInPiecesThatFitASnapshot) {
     EXPECT_THAT(lines(driver().run(EndSession{holder}).events), ElementsAre("0! put c"));
 }
 
-TEST_F(ConsulKeys, LeaveRoomForTheEphemeralKeysOfOthers) {
+TEST_F(ConsulKeys, DoNotDelayTheDeletionOfOtherSessionsEphemeralKeys) {
     const SessionId heavy = open(), own = driver().open();
     for (const char* name : {"a", "b"})
         run({.verb = Verb::lock,
@@ -141,7 +141,7 @@ TEST_F(ConsulKeys, AreHeldOnlyByConsulsSessions) {
     EXPECT_EQ(lock("k", driver().open()), Verdict::no_session);
 }
 
-TEST_F(ConsulKeys, KeepFlagsAndHolderThroughAPutOfOurOwn) {
+TEST_F(ConsulKeys, KeepFlagsAndHolderThroughANativePut) {
     const SessionId holder = open();
     run({.verb = Verb::lock, .key = "k", .flags = 7, .session = holder});
 
@@ -150,7 +150,7 @@ TEST_F(ConsulKeys, KeepFlagsAndHolderThroughAPutOfOurOwn) {
     EXPECT_EQ(key("k").marks, (KeyMarks{7, 1, holder}));
 }
 
-TEST_F(ConsulKeys, WaitOutTheLockDelayThoughTheyAreGone) {
+TEST_F(ConsulKeys, KeepTheirLockDelayAfterDeletion) {
     const SessionId holder = open(true, 1'000);
     lock("k", holder);
     const Revision ended = driver().run(EndSession{holder}).revision;
@@ -185,7 +185,7 @@ TEST_F(ConsulKeys, AreLeftToTheirHolderByARollback) {
     EXPECT_EQ(key("app/leader").value, Bytes("v"));
 }
 
-TEST_F(ConsulKeys, GoInPiecesOnlyWhereThatIsAskedFor) {
+TEST_F(ConsulKeys, AreDeletedInBatchesOnlyOnRequest) {
     for (const char* name : {"a", "a/", "ab", "b"}) run({.key = name});
 
     EXPECT_EQ(driver().outcome(ConsulTransact{{{.verb = Verb::remove_tree, .key = "a"}}}),

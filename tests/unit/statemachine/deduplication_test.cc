@@ -1,14 +1,14 @@
 #include <gmock/gmock.h>
 
+#include "statemachine/deduplication/sequenced_key.h"
 #include "statemachine/deduplication/write_records.h"
 #include "statemachine/refounding.h"
-#include "statemachine/deduplication/sequenced_key.h"
 #include "tests/unit/statemachine/driver.h"
 
 namespace gavel::statemachine {
 namespace {
 
-// A state at level 8 whose tables hold a few records.
+// Provides a state at level 8 whose tables hold only a few records.
 class Deduplicating : public testing::Test {
 protected:
     static constexpr std::uint64_t record = WriteRecords::record_bytes;
@@ -22,7 +22,7 @@ protected:
 
     void raise_to(FormatLevel level) {
         run(RaiseLevel{level, driver.machine().globals().epochs.back().number});
-        run(PinMembers{});  // Starts the age clock.
+        run(PinMembers{});  // This starts the age clock.
     }
     Entry entry(Command command) const {
         return {.stamp = 1, .command = std::move(command), .reading = Reading{1, clock}};
@@ -43,7 +43,7 @@ protected:
                std::to_string(revision);
     }
     Revision now() const { return driver.machine().applied(); }
-    DeduplicationUse use() const { return driver.machine().deduplication_use(); }
+    DeduplicationUsage use() const { return driver.machine().deduplication_use(); }
 
     void fill_with_plain_keys() {
         for (const char* key : {"1", "2", "3", "4"}) put(key);
@@ -145,7 +145,7 @@ TEST_F(SequencedWrite, IsRefusedAfterTheEvictionOfItsClient) {
 }
 
 // The leader resumes after a pause, and proposes two writes before it reads its clock again.
-TEST_F(SequencedWrite, IsNotToldThatAPauseBeforeItsExecutionIsRetained) {
+TEST_F(SequencedWrite, DoesNotCountAPauseBeforeItsExecutionAsRetained) {
     put(sequenced('a', 1));
     put(sequenced('b', 1));
     clock += 5'000;

@@ -15,7 +15,7 @@ protected:
 
     const Globals& globals() const { return driver.machine().globals(); }
     std::uint64_t epoch() const { return globals().epochs.back().number; }
-    void rise() { ASSERT_EQ(driver.outcome(RaiseLevel{2, epoch()}), Outcome(Done{})); }
+    void upgrade() { ASSERT_EQ(driver.outcome(RaiseLevel{2, epoch()}), Outcome(Done{})); }
     void tick(TimeMs stamp, std::optional<Reading> reading) {
         driver.run({.stamp = stamp, .command = PinMembers{}, .reading = reading});
     }
@@ -30,8 +30,9 @@ protected:
     Outcome change(MemberChange one) {
         return driver.outcome(ChangeMembers{epoch(), {std::move(one)}});
     }
-    // Two share a lock. The one with a delay of a minute lapses, and the other 50 s later.
-    Ptr<Lock> lapse_one_after_the_other() {
+    // Two sessions share a lock. The one with a lock-delay of a minute expires, and the other one
+    // 50 s later.
+    Ptr<Lock> expire_two_sharers() {
         const std::array sessions{driver.open(60'000), driver.open(1'000)};
         for (const SessionId session : sessions) driver.share("l", session);
         for (DurationMs at = 0; const SessionId session : sessions) {
@@ -46,26 +47,26 @@ protected:
     Driver driver{{.versions_per_key = 2}};
 };
 
-TEST_F(LevelTwo, ComesWithoutAChangedRowAndOutlastsARestart) {
+TEST_F(LevelTwo, ChangesNoRowAndSurvivesARestart) {
     driver.put("k", "v");
     const auto rows = globals().rows_hash;
-    rise();
+    upgrade();
     EXPECT_EQ(globals().rows_hash, rows);
     driver.restart();
     EXPECT_EQ(globals().level, 2U);
 }
 
-TEST_F(LevelTwo, DoesNotComeWhenTheMembersHaveChangedOrAreChanging) {
+TEST_F(LevelTwo, IsRefusedWhenTheMembersHaveChangedOrAreChanging) {
     change(AddMember{"new", "new:1", 9});
     EXPECT_EQ(driver.outcome(RaiseLevel{2, 2}), Outcome(EpochMismatch{2}));
     while (globals().epochs.size() > 1) driver.noop();
     EXPECT_EQ(driver.outcome(RaiseLevel{2, 1}), Outcome(EpochMismatch{2}));
     EXPECT_EQ(globals().level, 1U);
-    rise();
+    upgrade();
 }
 
 TEST_F(LevelTwo, AgesNothingByAStamp) {
-    rise();
+    upgrade();
     driver.put("k", "old");
     EXPECT_FALSE(is_repeated(today, Reading{1, 1}));
     for (const DurationMs error : {day, -day, decade, -decade}) {
@@ -75,10 +76,10 @@ TEST_F(LevelTwo, AgesNothingByAStamp) {
     EXPECT_EQ(driver.machine().version_count(), 1U);
 }
 
-TEST_F(LevelTwo, GoesOnWithTheAgesOfLevelOneThoughItsTimeWasAhead) {
+TEST_F(LevelTwo, ContinuesTheAgesOfLevelOneAlthoughItsTimeWasAhead) {
     driver.put("k", "old");
     EXPECT_FALSE(is_repeated(today + day, {}));
-    rise();
+    upgrade();
     EXPECT_TRUE(is_repeated(today, Reading{1, 1}));
     EXPECT_EQ(globals().time, today);
     EXPECT_TRUE(is_repeated(today, Reading{1, day}));
@@ -88,7 +89,7 @@ TEST_F(LevelTwo, GoesOnWithTheAgesOfLevelOneThoughItsTimeWasAhead) {
 }
 
 TEST_F(LevelTwo, CountsOnlyTheTimeBetweenTwoCommandsOfOneLeader) {
-    rise();
+    upgrade();
     const TimeMs before = globals().elapsed;
     tick(today, Reading{1, 100});
     tick(today, Reading{1, 130});
@@ -105,7 +106,7 @@ TEST_F(LevelTwo, CountsOnlyTheTimeBetweenTwoCommandsOfOneLeader) {
 }
 
 TEST_F(LevelTwo, KeepsItsDateWithoutAStampAndAcrossASmallStepBack) {
-    rise();
+    upgrade();
     for (const TimeMs stamp : {TimeMs{0}, today - step_back_ms_min + 1}) {
         tick(stamp, Reading{1, 1});
         EXPECT_EQ(globals().time, today);
@@ -113,7 +114,7 @@ TEST_F(LevelTwo, KeepsItsDateWithoutAStampAndAcrossASmallStepBack) {
 }
 
 TEST_F(LevelTwo, KeepsItsDateAcrossALateCommandOfADeposedLeader) {
-    rise();
+    upgrade();
     tick(today - day, {});
     EXPECT_EQ(globals().time, today);
     tick(today + day, Reading{2, 1});
@@ -124,39 +125,39 @@ TEST_F(LevelTwo, KeepsItsDateAcrossALateCommandOfADeposedLeader) {
 }
 
 TEST_F(LevelTwo, KeepsTheLaterEndOfTwoLockDelays) {
-    rise();
-    const auto lock = lapse_one_after_the_other();
+    upgrade();
+    const auto lock = expire_two_sharers();
     EXPECT_EQ(delay_left(*lock, globals().elapsed), 10'000);
 }
 
-TEST_F(LevelTwo, LeavesALongLockDelayToBeginAnewAtLevelOne) {
-    EXPECT_EQ(lapse_one_after_the_other()->delay, 60'000);
+TEST_F(LevelTwo, IsNotAppliedAtLevelOneWhereALongLockDelayRestarts) {
+    EXPECT_EQ(expire_two_sharers()->delay, 60'000);
 }
 
-TEST_F(LevelTwo, LetsANewcomerClaimOnlyWhatWasRegisteredForIt) {
-    rise();
-    const Member founder = globals().epochs.back().members.front();
-    ASSERT_EQ(founder.incarnation, 0U);
-    EXPECT_EQ(change(AddMember{founder.name, founder.peer_address, 9, false, 2}),
-              Outcome(MembersRefused{MembersRefused::Reason::name_taken, founder.id}));
+TEST_F(LevelTwo, LetsAJoiningMemberClaimOnlyWhatWasRegisteredForIt) {
+    upgrade();
+    const Member initial = globals().epochs.back().members.front();
+    ASSERT_EQ(initial.incarnation, 0U);
+    EXPECT_EQ(change(AddMember{initial.name, initial.peer_address, 9, false, 2}),
+              Outcome(MembersRefused{MembersRefused::Reason::name_taken, initial.id}));
 
     const Outcome registered = change(AddMember{"new", "new:1"});
     EXPECT_EQ(change(AddMember{"new", "new:1", 9, false, 2}), registered);
     EXPECT_EQ(globals().epochs.back().members.back().incarnation, 9U);
 }
 
-TEST_F(LevelTwo, RefusesANewcomerWhoseProgramDoesNotKnowIt) {
-    rise();
+TEST_F(LevelTwo, RefusesAJoiningMemberThatDoesNotSupportIt) {
+    upgrade();
     EXPECT_EQ(change(AddMember{"new", "new:1", 9}),
               Outcome(MembersRefused{MembersRefused::Reason::old_program}));
 }
 
 TEST_F(LevelTwo, RecordsAnAddressAtOnceInEveryEpochAndKeepsThatOfARemovedMember) {
-    rise();
+    upgrade();
     change(AddMember{"new", "new:1"});
-    const MemberNumber newcomer = globals().epochs.back().members.back().id;
+    const MemberNumber joining = globals().epochs.back().members.back().id;
     EXPECT_EQ(change(SetAddress{1, "new:1"}),
-              Outcome(MembersRefused{MembersRefused::Reason::address_taken, newcomer}));
+              Outcome(MembersRefused{MembersRefused::Reason::address_taken, joining}));
 
     const Applied moved = driver.run(ChangeMembers{2, {SetAddress{1, "elsewhere:1"}}});
 
@@ -164,14 +165,14 @@ TEST_F(LevelTwo, RecordsAnAddressAtOnceInEveryEpochAndKeepsThatOfARemovedMember)
     ASSERT_EQ(globals().epochs.size(), 2U);
     for (const Epoch& each : globals().epochs)
         EXPECT_EQ(each.members[0].peer_address, "elsewhere:1");
-    change(RemoveMember{newcomer});
+    change(RemoveMember{joining});
     EXPECT_EQ(globals().removed.back().peer_address, "new:1");
 }
 
-TEST_F(LevelTwo, ReplacesOnlyASchemaOrAQuotaThatIsThereWhenAskedTo) {
-    rise();
-    for (const bool is_there : {false, true}) {
-        const Outcome wanted = is_there ? Outcome(Done{}) : PreconditionFailed{};
+TEST_F(LevelTwo, ReplacesOnlyAnExistingSchemaOrQuotaOnRequest) {
+    upgrade();
+    for (const bool exists : {false, true}) {
+        const Outcome wanted = exists ? Outcome(Done{}) : PreconditionFailed{};
         EXPECT_EQ(driver.outcome(SetSchema{"a/", "{}", "", true}), wanted);
         EXPECT_EQ(driver.outcome(SetQuota{"a/", {.keys = 1}, true}), wanted);
         driver.run(SetSchema{"a/", "{}"});
@@ -179,19 +180,19 @@ TEST_F(LevelTwo, ReplacesOnlyASchemaOrAQuotaThatIsThereWhenAskedTo) {
     }
 }
 
-TEST_F(LevelTwo, RollsAPrefixBackBeyondThePastOfItsEphemeralKeys) {
+TEST_F(LevelTwo, RollsAPrefixBackBeyondTheHistoryOfItsEphemeralKeys) {
     const SessionId session = driver.open();
     driver.run(PutKey{.key = "app/busy", .session = session});
     const RollBack back{.target = "app/", .is_prefix = true, .to = driver.put("app/k", "old")};
     driver.put("app/k", "new");
     for (int i = 0; i < 4; ++i) driver.run(PutKey{.key = "app/busy", .session = session});
     EXPECT_TRUE(std::holds_alternative<RollBackRefused>(driver.outcome(back)));
-    rise();
+    upgrade();
     EXPECT_EQ(driver.outcome(back), Outcome(RolledBack{.restored = 1}));
 }
 
-TEST_F(LevelTwo, StaysInARecoveredClusterWhoseBallotsBeginAnew) {
-    rise();
+TEST_F(LevelTwo, StaysInARecoveredClusterWhoseBallotsRestart) {
+    upgrade();
     tick(today, Reading{99, 5});
     const Globals fresh = refound(driver.machine(), 1'000, {.id = 9, .name = "n"}).globals;
     EXPECT_EQ(fresh.level, 2U);
@@ -201,7 +202,7 @@ TEST_F(LevelTwo, StaysInARecoveredClusterWhoseBallotsBeginAnew) {
 }
 
 TEST_F(LevelTwo, LetsNoDirectoryClaimASecondMember) {
-    rise();
+    upgrade();
     change(AddMember{"a", "a:1"});
     change(AddMember{"b", "b:1", 9, false, 2});
     const MemberNumber own = globals().epochs.back().members.back().id;
@@ -209,8 +210,8 @@ TEST_F(LevelTwo, LetsNoDirectoryClaimASecondMember) {
               Outcome(MembersRefused{MembersRefused::Reason::registered_otherwise, own}));
 }
 
-TEST_F(LevelTwo, TellsOfAMoveThatComesWithANewRole) {
-    rise();
+TEST_F(LevelTwo, ReportsAMoveThatComesWithANewRole) {
+    upgrade();
     change(AddMember{"a", "a:1"});
     const MemberNumber id = globals().epochs.back().members.back().id;
     const Applied both =
@@ -219,8 +220,8 @@ TEST_F(LevelTwo, TellsOfAMoveThatComesWithANewRole) {
     EXPECT_EQ(std::get<MemberEvent>(both.events[1].body).change, MemberEvent::Change::moved);
 }
 
-TEST_F(LevelTwo, GivesARecoveredClusterNoAddressToCallAt) {
-    rise();
+TEST_F(LevelTwo, GivesARecoveredClusterNoAddressesOfRemovedMembers) {
+    upgrade();
     change(AddMember{"a", "a:1"});
     change(RemoveMember{globals().epochs.back().members.back().id});
     ASSERT_EQ(globals().removed.at(0).peer_address, "a:1");

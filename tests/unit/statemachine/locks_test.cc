@@ -178,7 +178,7 @@ TEST_F(OneLock, KeepsAWaiterWhoseEarlierAttemptTimedOut) {
 }
 
 TEST_F(OneLock, KeepsAWaiterThatIsAbsentOnlyWhereItAskedBefore) {
-    driver.run(RaiseLevel{courtesy_level, driver.machine().globals().epochs.back().number});
+    driver.run(RaiseLevel{graceful_locks_level, driver.machine().globals().epochs.back().number});
     driver.lock("deploy", one);
     const auto ask_at = [&](MemberNumber member) {
         const AcquireLock wait{.name = "deploy", .session = two, .wait = 9, .leave_after = 5};
@@ -195,7 +195,7 @@ TEST_F(OneLock, KeepsAWaiterThatIsAbsentOnlyWhereItAskedBefore) {
 }
 
 TEST_F(OneLock, IsNotGrantedToASessionThatWasAskedToLetGo) {
-    driver.run(RaiseLevel{courtesy_level, driver.machine().globals().epochs.back().number});
+    driver.run(RaiseLevel{graceful_locks_level, driver.machine().globals().epochs.back().number});
     driver.lock("deploy", one);
     driver.lock("other", two);
     driver.queue("deploy", two);

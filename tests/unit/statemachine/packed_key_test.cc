@@ -27,30 +27,30 @@ KeyValue key_with_every_field() {
             .identity = "app"};
 }
 
-KeptKey::Owned kept(const KeyValue& value, LatestLabels& labels) {
-    auto key = KeptKey::named(value.key);
+PackedKey::Owned pack(const KeyValue& value, LabelCache& labels) {
+    auto key = PackedKey::create(value.key);
     key->set(key_view_of(value), value.value, labels);
     return key;
 }
 
-TEST(KeptKey, GivesBackEveryFieldAndSharesTheValue) {
-    LatestLabels labels;
+TEST(PackedKey, ReturnsEveryFieldAndSharesTheValue) {
+    LabelCache labels;
     const KeyValue value = key_with_every_field();
 
-    const auto key = kept(value, labels);
+    const auto key = pack(value, labels);
 
     EXPECT_EQ(*key->copy(), value);
     EXPECT_EQ(key->copy()->value.view().data(), value.value.view().data());
     EXPECT_EQ(key->bytes(), name_bytes_max + 5);
 }
 
-TEST(KeptKey, HasANameOfAnySize) {
+TEST(PackedKey, HasANameOfAnySize) {
     for (std::string name; name.size() <= name_bytes_max; name += static_cast<char>(name.size()))
-        ASSERT_EQ(KeptKey::named(name)->name(), name);
+        ASSERT_EQ(PackedKey::create(name)->name(), name);
 }
 
-// The changed labels have the same place among the latest ones.
-TEST(KeptKey, AChangeOfOneLabelReachesNoOtherKeyAndNoEarlierCopy) {
+// The changed labels map to the same entry of the cache.
+TEST(PackedKey, AChangeOfOneLabelReachesNoOtherKeyAndNoEarlierCopy) {
     const std::vector<std::function<void(KeyValue&)>> changes{
         [](KeyValue& key) { key.content_type = "TEXT/plain"; },
         [](KeyValue& key) { key.author = "Deploy"; },
@@ -60,10 +60,10 @@ TEST(KeptKey, AChangeOfOneLabelReachesNoOtherKeyAndNoEarlierCopy) {
         [](KeyValue& key) { key.deleted_before += 64; },
         [](KeyValue& key) { key.schema += 64; }};
     for (const auto& change : changes) {
-        LatestLabels labels;
+        LabelCache labels;
         const KeyValue before = key_with_every_field();
-        const auto one = kept(before, labels);
-        const auto other = kept(before, labels);
+        const auto one = pack(before, labels);
+        const auto other = pack(before, labels);
         const Ptr<KeyValue> earlier = one->copy();
         KeyValue after = before;
         change(after);

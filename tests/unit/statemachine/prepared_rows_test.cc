@@ -15,7 +15,7 @@
 namespace gavel::statemachine {
 namespace {
 
-TEST(ReadyRows, GiveTheMachineThatWroteThem) {
+TEST(PreparedRows, RestoreTheMachineThatWroteThem) {
     Driver driver;
     const SessionId session = driver.open();
     driver.lock("deploy", session);
@@ -28,7 +28,7 @@ TEST(ReadyRows, GiveTheMachineThatWroteThem) {
     }
     Machine loaded(driver.machine().limits(), driver.machine().globals().alpha, {});
 
-    ReadyRows rows;
+    PreparedRows rows;
     for (const auto& [key, value] : driver.stored()) {
         const auto* whole = std::get_if<Ptr<KeyValue>>(&value);
         if (whole != nullptr && prng.chance(70)) {
@@ -36,9 +36,9 @@ TEST(ReadyRows, GiveTheMachineThatWroteThem) {
         } else {
             rows.add({key, value});
         }
-        if (prng.chance(5)) loaded.load_ready(std::exchange(rows, {}));
+        if (prng.chance(5)) loaded.load_prepared(std::exchange(rows, {}));
     }
-    loaded.load_ready(std::move(rows));
+    loaded.load_prepared(std::move(rows));
 
     ASSERT_TRUE(loaded.finish_load(driver.machine().globals()));
     loaded.check_invariants();
@@ -46,18 +46,18 @@ TEST(ReadyRows, GiveTheMachineThatWroteThem) {
     for (const Row& row : loaded.rows())
         EXPECT_EQ(row_hash(row.key, row.value), row_hash(row.key, driver.stored().at(row.key)));
     driver.machine() = std::move(loaded);
-    driver.run(EndSession{.session = session});  // The driver checks the tied keys behind it.
+    driver.run(EndSession{.session = session});  // The driver then checks the session's keys.
 }
 
-TEST(ReadyRows, OfMoreKeysThanAreAllIndexedAreFoundAsTheTableShrinks) {
+TEST(PreparedRows, OfMoreKeysThanAreAllIndexedAreFoundAsTheTableShrinks) {
     constexpr std::size_t count = Keys::all_indexed_max + 2;
     Driver driver;
     Globals globals = driver.machine().globals();
-    ReadyRows rows;
+    PreparedRows rows;
     for (std::size_t number = 0; number < count; ++number)
         rows.add(KeyView{.key = std::to_string(1'000'000 + number), .version = 1});
     globals.rows_hash = rows.hash();
-    driver.machine().load_ready(std::move(rows));
+    driver.machine().load_prepared(std::move(rows));
     ASSERT_TRUE(driver.machine().finish_load(globals));
 
     driver.put("beyond", "1");

@@ -5,7 +5,7 @@
 namespace gavel::statemachine {
 namespace {
 
-TEST(WaitQueue, KnowsEachPositionWhileOthersLeave) {
+TEST(WaitQueue, ReportsEachPositionWhileOthersLeave) {
     constexpr Revision waiters = 3'000;
     WaitQueue queue;
     for (Revision place = 1; place <= waiters; ++place) queue[place] = nullptr;
