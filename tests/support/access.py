@@ -108,17 +108,17 @@ class AccessCluster(Cluster):
     def status(self, member: Member) -> Any:
         return self.root.at(member).call('GET', 'status')
 
-    def switch_on(self) -> None:
+    def enable_access(self) -> None:
         self.start()
         await_that('the level has risen', lambda: self.status(self.members[0])['format_level'] == NEWEST)
         self.root.call('POST', 'access/enable')
 
-    def narrow(self) -> None:
+    def restrict_anonymous(self) -> None:
         self.root.call('PUT', 'access/identities/anonymous', {})
 
-    def close(self) -> None:
-        self.switch_on()
-        self.narrow()
+    def deny_by_default(self) -> None:
+        self.enable_access()
+        self.restrict_anonymous()
 
     def allow(self, name: str, *rules: object, is_operator: bool = False) -> None:
         self.root.call('PUT', f'access/policies/{name}', {'rules': rules, 'operator': is_operator})

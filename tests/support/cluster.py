@@ -12,7 +12,7 @@ from typing import Any, Self
 from support.asking import Answer, await_that
 from support.levels import LAST_LEVEL_IN_TABLES, gaveld_of
 from support.member import Member
-from support.ports import give_back
+from support.ports import release_ports
 from support.run import Run
 
 
@@ -50,7 +50,7 @@ class Cluster:
                 print(f'---- {member.name} {member.seam.fired()}\n{member.log()[-2500:]}')
             if member.volume.is_mount():
                 subprocess.run(['umount', member.volume], check=True)
-            give_back(member.reserved)
+            release_ports(member.reserved)
         self.remove_folder()
 
     def make_folder(self) -> Path:
@@ -98,7 +98,7 @@ class Cluster:
             assert member.serves(), f'{member.name} ended with {member.wait()}'
         for member in self.members:
             if is_new and self.volume_mib and member.gaveld == self.run.programs / 'gaveld':
-                await_that('it has settled on its volume', member.has_settled)
+                await_that('it has settled on its volume', member.is_initialised)
 
     def start_in_tables(self) -> None:
         """Bootstraps with an older binary, so that this build keeps the state in LMDB until an upgrade."""
@@ -156,7 +156,7 @@ class Cluster:
         await_that('its log has it', lambda: self.put('logged', through=member).ok
                    and member.metric('gavel_commits_total') >= enough)
 
-    def expect_whole(self) -> None:
+    def expect_healthy(self) -> None:
         """Asserts that every member is running, has every acknowledged write, and accepts another one."""
         for member in self.members:
             assert member.serves(), f'{member.name} ended with {member.wait()}'
@@ -176,9 +176,9 @@ class Cluster:
         gavel = [str(self.run.programs / 'gavel'), f'--endpoint=http://127.0.0.1:{self.members[0].port}']
         await_that(f'{member.name} is removed', lambda: subprocess.run(
             [*gavel, 'member', 'rm', member.name], capture_output=True).returncode == 0)
-        newcomer = self.add()
+        joiner = self.add()
         self.start()
-        await_that('the newcomer votes', lambda: newcomer.status()['role'] != 'learner')
+        await_that('the newcomer votes', lambda: joiner.status()['role'] != 'learner')
 
     def recover(self, directories: Sequence[Path], into: Member | None = None) -> tuple[int, Any]:
         """Returns the exit code and report of `gaveld recover`. With `into`, it creates that member's

@@ -13,13 +13,13 @@ from support.cluster import Cluster
 from support.run import Run
 
 
-def lives(pid: int) -> bool:
+def is_alive(pid: int) -> bool:
     with suppress(OSError):
         return Path(f'/proc/{pid}/stat').read_text().rsplit(')', 1)[1].split()[0] != 'Z'
     return False
 
 
-class Desk(ExitStack):
+class UserEnvironment(ExitStack):
     def __init__(self, run: Run) -> None:
         super().__init__()
         self.folder = Path(self.enter_context(tempfile.TemporaryDirectory(prefix='gavel-desk-')))
@@ -72,10 +72,10 @@ def end_process(descriptor: int) -> None:
 class Terminal:
     """Runs a program as the session leader of a pseudo-terminal."""
 
-    def __init__(self, desk: Desk, *words: str) -> None:
+    def __init__(self, user: UserEnvironment, *words: str) -> None:
         self.master, slave = os.openpty()
-        desk.callback(os.close, self.master)
-        self.process = desk.start('setsid', '--ctty', *words, stdin=slave, stdout=slave, stderr=slave)
+        user.callback(os.close, self.master)
+        self.process = user.start('setsid', '--ctty', *words, stdin=slave, stdout=slave, stderr=slave)
         os.close(slave)
         self.unread = b''
 

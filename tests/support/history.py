@@ -29,7 +29,7 @@ def operations_of(value: bytes, answer: Answer, asked: float) -> list[Operation]
     return [Operation(False, b'', 0, *times)] if answer.status == 404 else []
 
 
-def flaw_in(history: list[Operation]) -> str:
+def find_violation(history: list[Operation]) -> str:
     """Describes a violation of linearizability, or returns ''. A history must omit rejected writes."""
     writes = {each.value: each for each in history if each.is_write}
     reads = [each for each in history if not each.is_write]

@@ -69,7 +69,7 @@ class NetworkCluster(Cluster):
         folder = super().make_folder()
         subprocess.run(['mount', '-t', 'tmpfs', 'none', folder], check=True)
         self.network = Network(folder)
-        self.name_server = self.network.name_server
+        self.dns_server = self.network.dns_server
         return folder
 
     def remove_folder(self) -> None:
@@ -81,7 +81,7 @@ class NetworkCluster(Cluster):
 
     def new_member(self, name: str) -> HostMember:
         member = HostMember(name, self.run.programs, self.folder, self.by_name)
-        self.name_server.names[f'{name}.test'] = [member.host.address]
+        self.dns_server.names[f'{name}.test'] = [member.host.address]
         return member
 
     def discard(self, member: HostMember) -> None:
@@ -91,7 +91,7 @@ class NetworkCluster(Cluster):
         member.kill()
         shutil.rmtree(member.directory, ignore_errors=True)
 
-    def tell_all(self, option: str) -> None:
+    def set_peer_list(self, option: str) -> None:
         for member in self.members:
             member.set_option(option, ','.join(f'{each.name}={each.peer_address}' for each in self.members))
 
@@ -109,20 +109,20 @@ class NetworkCluster(Cluster):
             member.host.drop_address()
         for member, address in itertools.zip_longest(members, addresses):
             member.host.take(address or fresh_address())
-            self.name_server.names[f'{member.name}.test'] = [member.host.address]
+            self.dns_server.names[f'{member.name}.test'] = [member.host.address]
 
     def start(self) -> None:
         """Starts the members that are not running, and waits until all of them are healthy."""
         for member in self.members:
             if not member.runs():
                 member.start()
-        self.expect_whole()
+        self.expect_healthy()
 
     def stop_one_by_one(self) -> None:
         for member in self.members:
             assert member.stop() == 0
 
-    def expect_whole(self) -> None:
+    def expect_healthy(self) -> None:
         """Asserts that each member serves, and that it knows and reaches the address of every other member.
         """
         for member in self.members:

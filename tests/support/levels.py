@@ -51,7 +51,7 @@ def gaveld_of(level: int) -> Path:
     return released if released.exists() else built(level, 'gaveld')
 
 
-def demand_commit(commit: str) -> None:
+def require_commit(commit: str) -> None:
     if not shutil.which('git'):
         raise Unavailable('git is not installed')
     asked = subprocess.run([*GIT, 'cat-file', '-t', commit], text=True, capture_output=True)
@@ -60,7 +60,7 @@ def demand_commit(commit: str) -> None:
 
 
 def unpack(commit: str, source: Path) -> None:
-    demand_commit(commit)
+    require_commit(commit)
     # The sources get their name last, so that an interrupted extraction is not mistaken for them.
     partial = source.with_suffix('.partial')
     shutil.rmtree(partial, ignore_errors=True)

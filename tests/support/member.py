@@ -77,7 +77,7 @@ class Member:
                                             stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                                             group=self.group)
 
-    def leave_the_group_of_root(self) -> None:
+    def leave_root_group(self) -> None:
         """Runs the member in a group other than root's, for may_dump_core(). Call it before start()."""
         self.group = os.getegid() or 1
 
@@ -139,13 +139,13 @@ class Member:
             return answer.ok or answer.status == 404
         await_that(f'{target} is deleted', is_gone)
 
-    def comes_to(self, target: str) -> bool:
+    def await_ok(self, target: str) -> bool:
         """Waits until a GET of the target succeeds. Returns False if the member exits first."""
         await_that(f'{self.name} answers {target}', lambda: not self.runs() or self.ask('GET', target).ok)
         return self.runs()
 
     def serves(self) -> bool:
-        return self.comes_to('/readyz') and self.comes_to('/v1/config?prefix=none/')
+        return self.await_ok('/readyz') and self.await_ok('/v1/config?prefix=none/')
 
     def status(self) -> Any:
         return self.ask('GET', '/v1/status').json()
@@ -186,7 +186,7 @@ class Member:
             return not (self.directory / folder).exists()
         await_that('it is gone', is_gone)
 
-    def has_settled(self) -> bool:
+    def is_initialised(self) -> bool:
         """An initial member begins with its state in LMDB tables. The migration to row files frees blocks and
         inodes, so a volume does not stay full before it is done.
         """
@@ -212,7 +212,7 @@ class Member:
         options = f'remount,size={shutil.disk_usage(self.volume).used}'
         return subprocess.run(['mount', '--options-mode=ignore', '-o', options, self.volume]).returncode == 0
 
-    def leave_room(self, free_bytes: int) -> None:
+    def leave_free_space(self, free_bytes: int) -> None:
         """Takes the reserve of a stopped member and all but `free_bytes` of its volume, as another program
         would.
         """

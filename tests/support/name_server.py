@@ -5,7 +5,7 @@ import threading
 from contextlib import suppress
 
 
-class NameServer:
+class DnsServer:
     def __init__(self, address: str) -> None:
         self.names: dict[str, list[str]] = {}  # The names are in lower case.
         self.is_silent = False

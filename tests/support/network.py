@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from support.asking import await_that
-from support.name_server import NameServer
+from support.name_server import DnsServer
 from support.namespaces import is_inside
 
 ROUTER = '10.0.0.1'
@@ -77,7 +77,7 @@ class Network:
             (folder / name).write_text(text)
             subprocess.run(['mount', '--bind', folder / name, f'/etc/{name}'], check=True)
         os.environ['RESOLV_MULTI'] = 'on'
-        self.name_server = NameServer(ROUTER)
+        self.dns_server = DnsServer(ROUTER)
         self.rules: list[str] = []
 
     def cut(self, links: Iterable[tuple[Host, Host]], how: str = 'blackhole') -> None:
@@ -94,5 +94,5 @@ class Network:
 
     def close(self) -> None:
         self.heal()
-        self.name_server.close()
+        self.dns_server.close()
         subprocess.run(['umount', *(f'/etc/{name}' for name in self.files)], check=True)

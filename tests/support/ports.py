@@ -24,6 +24,6 @@ def free_ports(count: int) -> list[int]:
     raise OSError('no free ports on loopback')
 
 
-def give_back(ports: list[int]) -> None:
+def release_ports(ports: list[int]) -> None:
     for port in ports:
         RESERVED.pop(port).close()

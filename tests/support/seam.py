@@ -48,11 +48,11 @@ class Seam:
         share = chance.choice([0, 0.5])
         for path in list(self.root.rglob('*')):
             if self.kept(path, '.was').exists() and not self.kept(path, '.named').exists():
-                self.take_rename_back(path)
+                self.undo_rename(path)
         for path in sorted(self.root.rglob('*'), reverse=True):
             if self.kept(path, '.named').exists():
                 if path.is_file():
-                    self.set_back(path, chance, share)
+                    self.drop_unsynced(path, chance, share)
                 continue
             for each in self.folder.glob(self.kept(path, '[.%]*').name):
                 each.unlink()
@@ -61,12 +61,12 @@ class Seam:
             else:
                 path.unlink()
 
-    def take_rename_back(self, path: Path) -> None:
+    def undo_rename(self, path: Path) -> None:
         path.rename(f'{path}.part')
         self.kept(path, '.was').unlink()
         self.kept(path, '.synced').unlink()
 
-    def set_back(self, path: Path, chance: random.Random, share: float) -> None:
+    def drop_unsynced(self, path: Path, chance: random.Random, share: float) -> None:
         synced, dirty = self.kept(path, '.synced'), self.kept(path, '.dirty')
         synced.touch()
         dirty.touch()

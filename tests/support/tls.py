@@ -28,7 +28,7 @@ def set_option(member: Member, option: str, value: object = None) -> None:
         member.options.append(f'--{option}={value}')
 
 
-def give(member: Member, option: str, *sources: Path) -> None:
+def install(member: Member, option: str, *sources: Path) -> None:
     replace(file_of(member, option), *sources)
     set_option(member, option, file_of(member, option))
 
@@ -71,13 +71,13 @@ class TlsCluster(Cluster):
         return context
 
     def secure_clients(self, member: Member) -> None:
-        give(member, 'tls-cert', self.member_ca.sign(member.name, LOOPBACK))
-        give(member, 'tls-client-ca', self.client_ca.file)
+        install(member, 'tls-cert', self.member_ca.sign(member.name, LOOPBACK))
+        install(member, 'tls-client-ca', self.client_ca.file)
         member.context = self.context(self.tester)
 
     def secure_peers(self, member: Member) -> None:
-        give(member, 'peer-cert', self.member_ca.sign(member.name))
-        give(member, 'peer-ca', self.member_ca.file)
+        install(member, 'peer-cert', self.member_ca.sign(member.name))
+        install(member, 'peer-ca', self.member_ca.file)
 
     def secure(self) -> None:
         for member in self.members:

@@ -24,7 +24,7 @@ def test_audit_records_name_the_identity_and_the_action_and_hold_no_secret(run: 
     with AccessCluster(run, options=['--log-level=debug', '--trusted-proxies=127.0.0.0/8']) as cluster:
         file = cluster.folder / 'audit'
         cluster.members[0].options += [f'--audit-file={file}', '--audit-writes=true']
-        cluster.close()
+        cluster.deny_by_default()
         app = cluster.enrol('app', {'config': 'app/', 'allow': ['write']})
         app.call('PUT', 'config/app/a', 'the-value', X_Request_Id='wrote', X_Forwarded_For='192.0.2.7')
         app.ask('PUT', 'config/b', 'the-value', X_Request_Id='refused')
@@ -54,7 +54,7 @@ def test_an_unwritable_audit_log_raises_an_alarm_and_stops_writes_if_it_is_requi
             (member.volume / 'audits').mkdir()
             member.options.append(f'--audit-file={member.volume}/audits/audit')
         strict.options.append('--audit-required=true')
-        cluster.close()
+        cluster.deny_by_default()
         app = cluster.enrol('app', ALL_KEYS)
         for member in lenient, strict:
             (member.volume / 'audits').rename(member.volume / 'rotated')

@@ -13,7 +13,7 @@ from support.run import Run
 @pytest.mark.smoke
 def test_an_administrator_grants_permissions_and_gets_each_decision_explained(run: Run) -> None:
     with AccessCluster(run) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         for line in ('policy set deployers --config app/=read,write --locks deploy/=acquire',
                      'identity set ci --policy deployers', 'identity set ci --limit rate=100',
                      'token create ci --file ci.token'):
@@ -43,11 +43,11 @@ def test_status_and_top_report_access_control(run: Run) -> None:
 
         cluster.start()
         assert 'ACCESS' not in last_column() and 'denied' not in cluster.gavel('sudo top -o table')
-        cluster.switch_on()
+        cluster.enable_access()
         assert last_column() == ['ACCESS', 'open']
         for _ in range(2):
             assert 'no clients in the last' in cluster.gavel('sudo access status')
-        cluster.narrow()
+        cluster.restrict_anonymous()
         assert last_column() == ['ACCESS', 'on']
         for _ in range(3):
             assert cluster.anonymous.ask('GET', 'config').status == 403
@@ -60,7 +60,7 @@ def test_status_and_top_report_access_control(run: Run) -> None:
 
 def test_a_token_file_is_read_in_any_common_encoding_and_no_message_holds_a_token(run: Run) -> None:
     with AccessCluster(run, 1) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         token, file = cluster.enrol('app', ALL_KEYS).token, cluster.folder / 'token'
         for encoding in 'utf-8', 'utf-8-sig', 'utf-16':
             file.write_bytes(f' {token} \r\n\r\n'.encode(encoding))
@@ -76,7 +76,7 @@ def test_a_token_file_is_read_in_any_common_encoding_and_no_message_holds_a_toke
 
 def test_a_held_lock_outlives_the_rotation_of_its_token(run: Run) -> None:
     with AccessCluster(run) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         old, file = cluster.enrol('app', ALL_LOCKS), cluster.folder / 'token'
         file.write_text(old.token)
         with subprocess.Popen(['gavel', 'lock', 'a', '--ttl', '3s', '--', 'sh', '-c', 'echo; exec cat'],
@@ -96,7 +96,7 @@ def test_a_held_lock_outlives_the_rotation_of_its_token(run: Run) -> None:
 
 def test_a_lock_that_the_new_token_cannot_release_is_reported(run: Run) -> None:
     with AccessCluster(run, 1) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         for lock, rule in ('a', ALL_LOCKS), ('b', ALL_KEYS):
             (cluster.folder / 'own').write_text(cluster.enrol('own', ALL_LOCKS).token)
             (cluster.folder / 'other').write_text(cluster.enrol('other', rule).token)
@@ -105,7 +105,7 @@ def test_a_lock_that_the_new_token_cannot_release_is_reported(run: Run) -> None:
 
 def test_login_keeps_a_token_for_its_own_cluster_only(run: Run) -> None:
     with AccessCluster(run, 1) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         token, endpoint = cluster.enrol('app', ALL_KEYS).token, cluster.environment()['GAVEL_ENDPOINTS']
         cluster.gavel(f'--endpoint {endpoint} login prod', 125, token[:-4] + '0000', GAVEL_ENDPOINTS='')
         assert not (cluster.folder / 'config').exists()
@@ -116,7 +116,7 @@ def test_login_keeps_a_token_for_its_own_cluster_only(run: Run) -> None:
 
 def test_a_watch_reports_that_it_is_partial_and_shows_no_hidden_key_as_deleted(run: Run) -> None:
     with AccessCluster(run, 1) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         (cluster.folder / 'token').write_text(cluster.enrol('app', {'config': 'a', 'allow': ['read']}).token)
         for key in 'a', 'b':
             cluster.root.call('PUT', f'config/{key}', 1)
@@ -137,7 +137,7 @@ def test_a_watch_reports_that_it_is_partial_and_shows_no_hidden_key_as_deleted(r
 
 def test_a_command_is_stopped_at_the_next_keep_alive_after_its_identity_loses_access(run: Run) -> None:
     with AccessCluster(run, 1) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         (cluster.folder / 'token').write_text(cluster.enrol('app', ALL_LOCKS).token)
         (cluster.folder / 'job').write_text(
             f'gavel --endpoint unix:{socket_of(cluster.members[0])} identity set app --no-policies --now\n'
@@ -148,7 +148,7 @@ def test_a_command_is_stopped_at_the_next_keep_alive_after_its_identity_loses_ac
 
 def test_a_holder_that_has_lost_its_permission_still_detects_a_broken_lock(run: Run) -> None:
     with AccessCluster(run, 1) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         (cluster.folder / 'token').write_text(cluster.enrol('app', ALL_LOCKS).token)
         sudo = f'gavel --endpoint unix:{socket_of(cluster.members[0])}'
         (cluster.folder / 'job').write_text(

@@ -36,7 +36,7 @@ def test_enabling_access_control_loses_no_write_and_no_lock(run: Run) -> None:
             assert holder.stdout and holder.stdout.readline()
             session = cluster.anonymous.open_session()
             cluster.anonymous.call('PUT', 'locks/kept', {'session': session})
-            cluster.switch_on()
+            cluster.enable_access()
             let_them_write()
             assert '127.0.0.1 in the last 10 minutes' in cluster.gavel('sudo access status')
             assert 'anonymous-open' in cluster.gavel('sudo doctor -o json')
@@ -45,7 +45,7 @@ def test_enabling_access_control_loses_no_write_and_no_lock(run: Run) -> None:
             for writer in writers:
                 writer.token = app.token
             let_them_write()
-            cluster.narrow()
+            cluster.restrict_anonymous()
             let_them_write()
             assert cluster.anonymous.ask('GET', 'config/0').status == 403
             for caller in app, cluster.anonymous:
@@ -69,7 +69,7 @@ def test_only_the_socket_can_enable_access_control_and_tokens_are_ignored_until_
         assert stranger.ask('POST', 'access/enable').status == 403
         answer = stranger.ask('PUT', 'config/a', 1)
         assert answer.ok and 'Gavel-Identity' not in stranger.ask('GET', 'config/a').headers
-        cluster.switch_on()
+        cluster.enable_access()
         assert stranger.ask('PUT', 'config/a', 2).ok
         assert stranger.ask('PUT', 'access/identities/me', {'policies': ['operators']}).status == 403
         cluster.root.call('PUT', 'access/policies/everything', {'rules': [ALL_KEYS]})
@@ -82,13 +82,13 @@ def test_a_watch_that_was_opened_earlier_counts_as_an_anonymous_client(run: Run)
         connection = cluster.anonymous.connect()
         connection.request('GET', '/v1/watch?prefix=', headers={'X-Forwarded-For': '192.0.2.7'})
         with connection.getresponse():
-            cluster.switch_on()
+            cluster.enable_access()
             await_that('it is known', lambda: '192.0.2.7' in cluster.gavel('sudo access status'))
 
 
 def test_access_control_survives_a_full_restart_and_records_who_changed_a_key(run: Run) -> None:
     with AccessCluster(run) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         app = cluster.enrol('app', ALL_KEYS)
         app.call('PUT', 'config/a', 1, Gavel_Author='root')
         assert app.ask('PUT', 'config/a', 2, Gavel_Identity='root').status == 400

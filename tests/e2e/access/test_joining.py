@@ -11,9 +11,9 @@ from support.member import Member
 from support.run import Run
 
 
-def invite(cluster: AccessCluster, name: str, newcomer: Member) -> None:
-    cluster.gavel(f'sudo member invite {name} --file {newcomer.name}.invitation')
-    newcomer.options.append(f'--join-token-file={cluster.folder}/{newcomer.name}.invitation')
+def invite(cluster: AccessCluster, name: str, joiner: Member) -> None:
+    cluster.gavel(f'sudo member invite {name} --file {joiner.name}.invitation')
+    joiner.options.append(f'--join-token-file={cluster.folder}/{joiner.name}.invitation')
 
 
 @pytest.mark.smoke
@@ -46,7 +46,7 @@ def test_an_initial_cluster_never_joins_a_single_member_with_the_same_first_toke
         lone, outsider = cluster.make_member(), cluster.make_member()
         lone.options += ['--require-access=true', f'--first-token-file={file}']
         lone.start()
-        assert lone.comes_to('/readyz')
+        assert lone.await_ok('/readyz')
         founders = ','.join(f'{each.name}=127.0.0.1:{each.peer_port}' for each in (lone, *cluster.members))
         outsider.options += [f'--initial-cluster={founders}', f'--join=http://127.0.0.1:{lone.port}',
                              f'--join-token-file={cluster.folder}/pipe']
@@ -67,7 +67,7 @@ def test_an_initial_member_reads_its_first_token_from_a_pipe(run: Run) -> None:
         member.start()
         pipe.write_text(token)
 
-        assert member.comes_to('/readyz') and Caller(member, token).call('GET', 'access')['operator']
+        assert member.await_ok('/readyz') and Caller(member, token).call('GET', 'access')['operator']
 
 
 def test_a_wait_for_a_token_ends_on_shutdown_or_when_its_pipe_closes(run: Run) -> None:
@@ -89,12 +89,12 @@ def test_a_wait_for_a_token_ends_on_shutdown_or_when_its_pipe_closes(run: Run) -
 def test_only_a_bootstrap_needs_the_first_token(run: Run) -> None:
     with AccessCluster(run) as cluster:
         missing = ['--require-access=true', f'--first-token-file={cluster.folder}/missing']
-        cluster.close()
-        newcomer = cluster.add()
-        invite(cluster, newcomer.name, newcomer)
-        newcomer.options += missing
-        newcomer.start()
-        assert newcomer.comes_to('/livez')
+        cluster.deny_by_default()
+        joiner = cluster.add()
+        invite(cluster, joiner.name, joiner)
+        joiner.options += missing
+        joiner.start()
+        assert joiner.await_ok('/livez')
 
         founder, absent = cluster.make_member(), cluster.make_member()
         founder.start()
@@ -102,7 +102,7 @@ def test_only_a_bootstrap_needs_the_first_token(run: Run) -> None:
         founders = ','.join(f'{each.name}=127.0.0.1:{each.peer_port}' for each in (founder, absent))
         founder.options += [*missing, f'--initial-cluster={founders}']
         founder.start()
-        assert not founder.comes_to('/livez') and '--first-token-file' in founder.log()
+        assert not founder.await_ok('/livez') and '--first-token-file' in founder.log()
 
 
 def test_require_access_on_a_lagging_member_does_not_restrict_a_cluster_in_use(run: Run) -> None:
@@ -114,39 +114,39 @@ def test_require_access_on_a_lagging_member_does_not_restrict_a_cluster_in_use(r
         cluster.write('a', 900_000)
         strict.options.append('--require-access=true')
         strict.start()
-        assert strict.comes_to('/livez')
+        assert strict.await_ok('/livez')
         await_that('it says why', lambda: any(
             each['code'] == 'access-control-required' for each in cluster.status(strict)['active_alarms']))
         assert cluster.root.call('POST', 'access/enable')['changed']
         assert cluster.root.at(strict).call('GET', 'access')['enabled']
         assert strict.ask('GET', '/v1/config/a').status == 503 and cluster.anonymous.ask('GET', 'config/a').ok
-        cluster.narrow()
+        cluster.restrict_anonymous()
         cluster.start()
 
 
 def test_a_joining_member_needs_a_single_use_join_token_for_its_name(run: Run) -> None:
     with AccessCluster(run) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         cluster.root.call('PUT', 'config/a', 1)
-        newcomer = cluster.add()
-        newcomer.start()
-        assert newcomer.wait() != 0 and '--join-token-file' in newcomer.log()
-        invite(cluster, 'somebody-else', newcomer)
-        newcomer.start()
-        assert newcomer.wait() != 0
-        newcomer.options.pop()
+        joiner = cluster.add()
+        joiner.start()
+        assert joiner.wait() != 0 and '--join-token-file' in joiner.log()
+        invite(cluster, 'somebody-else', joiner)
+        joiner.start()
+        assert joiner.wait() != 0
+        joiner.options.pop()
         (cluster.folder / 'n4.invitation').unlink()
-        invite(cluster, 'n4', newcomer)
-        newcomer.start()
+        invite(cluster, 'n4', joiner)
+        joiner.start()
         told = set()
 
         def is_closed() -> bool:
-            told.add(Caller(newcomer).ask('GET', 'config/a?consistency=stale').status)
+            told.add(Caller(joiner).ask('GET', 'config/a?consistency=stale').status)
             return 403 in told
 
         await_that('it has the rules', is_closed)
         assert told <= {0, 403, 503}
-        await_that('it votes', lambda: cluster.status(newcomer)['role'] == 'follower')
+        await_that('it votes', lambda: cluster.status(joiner)['role'] == 'follower')
         invited = Caller(cluster.members[0], (cluster.folder / 'n4.invitation').read_text().strip())
         assert invited.ask('GET', 'config/a').status == invited.ask('GET', 'members').status == 403
         again = {'name': 'n4', 'peer_address': '127.0.0.1:1', 'incarnation': 16 * 'a'}

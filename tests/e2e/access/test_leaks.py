@@ -7,9 +7,9 @@ from support.asking import ask
 from support.run import Run
 
 
-def test_each_request_on_a_reused_connection_is_authorised_by_its_token_and_the_latest_rules(run: Run) -> None:
+def test_each_request_on_a_reused_connection_is_checked_by_its_token_and_the_latest_rules(run: Run) -> None:
     with AccessCluster(run, 1) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         cluster.root.call('PUT', 'config/a', 1)
         app, nobody = cluster.enrol('app', ALL_KEYS), cluster.enrol('nobody')
         connection = app.connect()
@@ -50,7 +50,7 @@ def share_in_which_the_key_is_slower(caller: Caller, method: str, pairs: int) ->
 
 def test_a_denial_takes_as_long_for_an_existing_key_as_for_a_missing_one(run: Run) -> None:
     with AccessCluster(run) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         cluster.root.call('PUT', 'config/here', 500_000 * 'x')
         assert share_in_which_the_key_is_slower(cluster.enrol('reader', ALL_KEYS), 'GET', 300) > 0.58
         outsider = cluster.enrol('outsider', {'config': 'other/', 'allow': ['read', 'write']})
@@ -62,10 +62,10 @@ def test_a_denial_takes_as_long_for_an_existing_key_as_for_a_missing_one(run: Ru
 def test_a_member_with_access_control_writes_no_core_dump(run: Run) -> None:
     with AccessCluster(run, 1) as cluster:
         member = cluster.members[0]
-        member.leave_the_group_of_root()
+        member.leave_root_group()
         cluster.start()
         assert member.may_dump_core()
-        cluster.switch_on()
+        cluster.enable_access()
         assert not member.may_dump_core()
         member.stop()
         cluster.start()

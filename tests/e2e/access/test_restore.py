@@ -8,7 +8,7 @@ from support.run import Run
 
 def test_a_restore_requires_a_choice_between_keeping_and_resetting_access(run: Run) -> None:
     with AccessCluster(run) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         fired = cluster.enrol('fired', ALL_KEYS)
         fired.call('PUT', 'config/a', 1)
         cluster.root.call('PUT', 'access/policies/again', {}, Idempotency_Key='k')

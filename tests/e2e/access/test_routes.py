@@ -17,7 +17,7 @@ OF_ITSELF = '/(v1/(members|status|health)|livez|readyz|metrics)'
 
 def test_every_member_denies_every_route_without_writing_to_the_replicated_log(run: Run) -> None:
     with AccessCluster(run) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         nobody = cluster.enrol('nobody')
         operations = guarded_operations(cluster.root, cluster.root.open_session())
         before = cluster.status(cluster.members[0])['applied']
@@ -32,7 +32,7 @@ def test_every_member_denies_every_route_without_writing_to_the_replicated_log(r
 
 def test_a_member_that_has_missed_a_revocation_does_nothing_for_that_token(run: Run) -> None:
     with AccessCluster(run) as cluster, ThreadPoolExecutor(64) as pool:
-        cluster.close()
+        cluster.deny_by_default()
         cluster.enrol('admin', is_operator=True)
         fired = cluster.token_for('admin')
         *others, laggard = cluster.members
@@ -43,7 +43,7 @@ def test_a_member_that_has_missed_a_revocation_does_nothing_for_that_token(run: 
             member.send(signal.SIGSTOP)
         laggard.start()
         # A member serves its own status and stale reads from its local state.
-        assert laggard.comes_to('/livez') and fired.at(laggard).ask('GET', 'status').ok
+        assert laggard.await_ok('/livez') and fired.at(laggard).ask('GET', 'status').ok
         asked = {each.name: pool.submit(each.ask, fired.at(laggard)) for each in operations}
         for each in operations:
             if each.method == 'GET' and re.match(OF_ITSELF, each.target):
@@ -62,7 +62,7 @@ def test_a_member_that_has_missed_a_revocation_does_nothing_for_that_token(run: 
 
 def test_a_large_acquire_that_waited_for_its_permission_can_be_retried(run: Run) -> None:
     with AccessCluster(run) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         app = cluster.enrol('app', APP)
         firsts = set()
         for lock in 'a', 'b', 'c':
@@ -86,7 +86,7 @@ def test_a_large_acquire_that_waited_for_its_permission_can_be_retried(run: Run)
 
 def test_a_denial_is_the_same_for_an_existing_key_and_a_missing_one(run: Run) -> None:
     with AccessCluster(run) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         app = cluster.enrol('app', APP)
 
         def answers() -> list[object]:
@@ -106,7 +106,7 @@ def test_a_denial_is_the_same_for_an_existing_key_and_a_missing_one(run: Run) ->
 @pytest.mark.smoke
 def test_lists_omit_entries_that_the_caller_may_not_read(run: Run) -> None:
     with AccessCluster(run) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         app = cluster.enrol('app', APP, {'config': 'z', 'allow': ['read']},
                             {'locks': 'app/', 'allow': ['read', 'acquire']})
         for name in 'a', 'app', 'app/1', 'app/2', 'apple', 'z', 'z/1':
@@ -127,7 +127,7 @@ def test_lists_omit_entries_that_the_caller_may_not_read(run: Run) -> None:
 
 def test_a_rejected_acquire_names_the_holder_only_to_a_caller_that_may_read_the_lock(run: Run) -> None:
     with AccessCluster(run) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         blind, seeing = cluster.enrol('blind', {'locks': '', 'allow': ['acquire']}), cluster.enrol(
             'seeing', ALL_LOCKS)
         holder = cluster.root.call('PUT', 'locks/a?ttl=1m')['session'].encode()
@@ -137,7 +137,7 @@ def test_a_rejected_acquire_names_the_holder_only_to_a_caller_that_may_read_the_
 
 def test_reads_older_than_the_watch_history_need_the_history_permission(run: Run) -> None:
     with AccessCluster(run) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         reader = cluster.enrol('reader', ALL_KEYS)
         historian = cluster.enrol('historian', {'config': '', 'allow': ['read', 'history']})
         old = reader.call('PUT', 'config/a', 'old')['revision']
@@ -162,7 +162,7 @@ def test_the_condition_of_a_rollback_needs_history_from_level_7_on(run: Run) -> 
     with AccessCluster(run) as cluster:
         cluster.start_in_tables()
         cluster.root.call('POST', 'access/enable')
-        cluster.narrow()
+        cluster.restrict_anonymous()
         reader = cluster.enrol('reader', ALL_KEYS)
         old = reader.call('PUT', 'config/a', 'old')['revision']
         for _ in range(2):

@@ -15,7 +15,7 @@ def await_waiting(cluster: AccessCluster, member: Member, count: int) -> None:
 
 def test_a_stream_shows_only_readable_keys_and_reports_why_it_closes(run: Run) -> None:
     with AccessCluster(run) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         callers = [cluster.enrol(name, {'config': 'app/', 'allow': ['read']})
                    for name in ('revoked', 'narrowed', 'widened', 'spared')]
         streams = [each.at(cluster.members[2]).watch('prefix=&locks=&members=true') for each in callers]
@@ -36,7 +36,7 @@ def test_a_stream_shows_only_readable_keys_and_reports_why_it_closes(run: Run) -
 
 def test_no_event_follows_the_revision_of_a_revocation_under_load(run: Run) -> None:
     with AccessCluster(run) as cluster, ThreadPoolExecutor(4) as pool:
-        cluster.close()
+        cluster.deny_by_default()
         cluster.enrol('app', ALL_KEYS)
         for member in 4 * cluster.members:
             reader = cluster.token_for('app').at(member)
@@ -51,7 +51,7 @@ def test_no_event_follows_the_revision_of_a_revocation_under_load(run: Run) -> N
 
 def test_a_wait_ends_when_its_permission_is_withdrawn_and_the_lock_goes_to_the_next_waiter(run: Run) -> None:
     with AccessCluster(run) as cluster, ThreadPoolExecutor(5) as pool:
-        cluster.close()
+        cluster.deny_by_default()
         revoked, narrowed, spared = [cluster.enrol(name, ALL_LOCKS, ALL_KEYS).at(member) for name, member in
                                      zip(['revoked', 'narrowed', 'spared'], cluster.members)]
         held = cluster.root.call('PUT', 'locks/a?ttl=10m')
@@ -72,7 +72,7 @@ def test_a_wait_ends_when_its_permission_is_withdrawn_and_the_lock_goes_to_the_n
 
 def test_a_session_serves_only_its_identity_at_any_member(run: Run) -> None:
     with AccessCluster(run) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         owner, other = cluster.enrol('owner', ALL_LOCKS), cluster.enrol('other', ALL_LOCKS, ALL_KEYS)
         session = owner.open_session()
         token = owner.call('PUT', 'locks/a', {'session': session})['token']
@@ -89,7 +89,7 @@ def test_a_session_serves_only_its_identity_at_any_member(run: Run) -> None:
 
 def test_a_revoked_token_does_not_receive_the_grant_that_its_replacement_waited_for(run: Run) -> None:
     with AccessCluster(run) as cluster, ThreadPoolExecutor(2) as pool:
-        cluster.close()
+        cluster.deny_by_default()
         old, new = cluster.enrol('app', ALL_LOCKS), cluster.token_for('app').at(cluster.members[1])
         held = cluster.root.call('PUT', 'locks/a?ttl=10m')
 
@@ -107,7 +107,7 @@ def test_a_revoked_token_does_not_receive_the_grant_that_its_replacement_waited_
 
 def test_a_wait_with_an_ignored_token_receives_its_grant_after_anonymous_is_restricted(run: Run) -> None:
     with AccessCluster(run, 1) as cluster, ThreadPoolExecutor(1) as pool:
-        cluster.switch_on()
+        cluster.enable_access()
         held = cluster.root.call('PUT', 'locks/a?ttl=10m')
         wait = pool.submit(Caller(cluster.members[0], 'of-a-proxy').ask, 'PUT', 'locks/a?ttl=10m&wait=5m')
         await_that('it waits', lambda: cluster.root.call('GET', 'locks/a')['queue'])

@@ -12,7 +12,7 @@ YEAR = 365 * 86_400
 
 def test_a_token_expires_on_a_quiet_cluster(run: Run) -> None:
     with AccessCluster(run) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         cluster.enrol('app', ALL_KEYS)
         began = time.monotonic()
         brief = cluster.token_for('app', ttl='3s')
@@ -29,7 +29,7 @@ def test_clocks_that_jump_by_years_neither_expire_nor_extend_a_token(run: Run) -
         for member in cluster.members:
             member.environment = {'LD_PRELOAD': str(run.programs / 'wall-clock.so'),
                                   'GAVEL_CLOCK_FILE': str(clock)}
-        cluster.close()
+        cluster.deny_by_default()
         cluster.enrol('app', ALL_KEYS)
         lasting = cluster.token_for('app', ttl='1h')
         for years in 9, -9:
@@ -46,7 +46,7 @@ def test_clocks_that_jump_by_years_neither_expire_nor_extend_a_token(run: Run) -
 @pytest.mark.smoke
 def test_a_token_is_shown_once_is_valid_everywhere_at_once_and_records_its_last_use(run: Run) -> None:
     with AccessCluster(run) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         cluster.enrol('app', ALL_KEYS)
         for member in 10 * cluster.members:
             assert cluster.token_for('app').at(member).ask('GET', 'config?consistency=stale').ok
@@ -69,7 +69,7 @@ def test_a_token_is_shown_once_is_valid_everywhere_at_once_and_records_its_last_
 
 def test_limits_apply_to_one_identity_and_never_to_a_keep_alive_or_a_release(run: Run) -> None:
     with AccessCluster(run) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         greedy, other = cluster.enrol('greedy', ALL_LOCKS, ALL_KEYS, sessions=1, streams=1), cluster.enrol(
             'other', ALL_KEYS)
         session = greedy.open_session()

@@ -19,19 +19,19 @@ def test_access_control_can_be_enabled_only_when_no_old_member_is_left(run: Run)
         kept = cluster.root.connect()
         assert ask(kept, 'POST', '/v1/access/enable').status == 409 and ask(kept, 'PUT', '/v1/config/b').ok
         assert cluster.root.ask('DELETE', 'history?key=a').json()['code'] == 'needs-level'
-        cluster.expect_whole()
+        cluster.expect_healthy()
         old.stop()
         old.options, old.gaveld = options, run.programs / 'gaveld'
         cluster.start()
         await_that('it rises', lambda: cluster.root.ask('POST', 'upgrade').ok)
         cluster.gavel('sudo access enable')
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_the_released_cli_works_until_anonymous_access_is_restricted(run: Run) -> None:
     lock = [str(released_file(1, 'gavel')), 'lock', 'a', '--', 'true']
     with AccessCluster(run) as cluster:
-        cluster.switch_on()
+        cluster.enable_access()
         subprocess.run(lock, env=cluster.environment(), check=True, timeout=60)
-        cluster.narrow()
+        cluster.restrict_anonymous()
         assert subprocess.run(lock, env=cluster.environment(), capture_output=True, timeout=60).returncode

@@ -2,7 +2,7 @@
 import contextlib
 from collections.abc import Iterator
 
-from e2e.clients.puppet import Stage
+from e2e.clients.puppet import Setup
 from support.checkout import ROOT
 from support.cluster import Cluster
 from support.run import Run
@@ -12,7 +12,7 @@ BLOCK = 'const block = (ms) => { for (const end = Date.now() + ms; Date.now() < 
 
 
 @contextlib.contextmanager
-def one_member(run: Run, *options: str) -> Iterator[Stage]:
+def one_member(run: Run, *options: str) -> Iterator[Setup]:
     with Cluster(run, 1, options) as cluster, contextlib.ExitStack() as stack:
         cluster.start()
-        yield Stage(cluster, 'javascript', stack)
+        yield Setup(cluster, 'javascript', stack)

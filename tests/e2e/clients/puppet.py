@@ -47,7 +47,7 @@ from support.proxy import FaultPlan, Proxy
 from support.run import Run
 
 LANGUAGES = os.environ.get('GAVEL_CLIENTS', 'python,javascript,go').split(',')
-PUPPETS = Path(__file__).with_name('puppets')
+DRIVERS = Path(__file__).with_name('puppets')
 PYTHON = {'PYTHONPATH': str(ROOT / 'clients/python'), 'PYTHONDONTWRITEBYTECODE': '1'}
 GO = {'GOFLAGS': '-buildvcs=false', 'GOPROXY': 'off', 'GOCACHE': str(ROOT / 'build/go/cache'),
       'GOPATH': str(ROOT / 'build/go/path')}
@@ -57,16 +57,16 @@ _building = threading.Lock()
 @functools.cache
 def command_of(language: str) -> list[str]:
     if language != 'go':
-        return {'python': [sys.executable, str(PUPPETS / 'in_python.py')],
-                'javascript': ['node', str(PUPPETS / 'in_javascript.mjs')]}[language]
+        return {'python': [sys.executable, str(DRIVERS / 'in_python.py')],
+                'javascript': ['node', str(DRIVERS / 'in_javascript.mjs')]}[language]
     program = str(ROOT / 'build/go/puppet')
     with _building:
-        subprocess.run(['go', 'build', '-o', program, '.'], cwd=PUPPETS / 'go', env={**os.environ, **GO},
+        subprocess.run(['go', 'build', '-o', program, '.'], cwd=DRIVERS / 'go', env={**os.environ, **GO},
                        check=True)
     return [program]
 
 
-class Puppet:
+class Driver:
     def __init__(self, cluster: Cluster, language: str, environment: dict[str, str] | None = None) -> None:
         self.faults = FaultPlan()
         self.proxies = [Proxy(member.port, faults=self.faults) for member in cluster.members]
@@ -93,7 +93,7 @@ class Puppet:
             if line.endswith('\n'):
                 self.events.append({**json.loads(line), 'heard': time.monotonic()})
 
-    def tell(self, do: str, id: str = 'a', **more: object) -> None:
+    def send(self, do: str, id: str = 'a', **more: object) -> None:
         assert self.process.stdin
         print(json.dumps({'do': do, 'id': id, **more}), file=self.process.stdin, flush=True)
 
@@ -110,27 +110,27 @@ class Puppet:
         return found
 
     def ask(self, do: str, id: str = 'a', **more: object) -> dict[str, Any]:
-        self.tell(do, id, **more)
+        self.send(do, id, **more)
         return self.take('done', id)
 
     def hold(self, name: str = 'deploy', id: str = 'a', **more: object) -> dict[str, Any]:
-        self.tell('hold', id, names=[name], **more)
+        self.send('hold', id, names=[name], **more)
         return self.take('held', id)
 
     def end(self, do: str = 'leave', id: str = 'a') -> object:
         """Ends a hold or a watch, and returns its error."""
-        self.tell(do, id)
+        self.send(do, id)
         return self.take('ended', id).get('error')
 
 
-class Stage:
+class Setup:
     """Holds a cluster, and starts drivers of one language for it."""
 
     def __init__(self, cluster: Cluster, language: str, stack: contextlib.ExitStack) -> None:
         self.cluster, self.language, self._stack = cluster, language, stack
 
-    def puppet(self, **environment: str) -> Puppet:
-        return self._stack.enter_context(Puppet(self.cluster, self.language, environment))
+    def driver(self, **environment: str) -> Driver:
+        return self._stack.enter_context(Driver(self.cluster, self.language, environment))
 
     def ask(self, method: str, target: str, body: bytes = b'') -> Any:
         """Sends a request to the last member, which no test stops."""
@@ -150,19 +150,19 @@ class Stage:
 
 
 @contextlib.contextmanager
-def stage_for(run: Run, language: str, level: int | None = None) -> Iterator[Stage]:
+def setup_for(run: Run, language: str, level: int | None = None) -> Iterator[Setup]:
     """With `level`, the members run the binary of that format level."""
     with Cluster(run, level=level) as cluster, contextlib.ExitStack() as stack:
         cluster.start()
-        yield Stage(cluster, language, stack)
+        yield Setup(cluster, language, stack)
 
 
-def in_each_language(test: Callable[[Stage], None], level: int | None = None) -> Callable[[Run], None]:
+def in_each_language(test: Callable[[Setup], None], level: int | None = None) -> Callable[[Run], None]:
     """Runs the test for all languages in parallel, because these tests mostly wait."""
     def one(run: Run, language: str) -> None:
         try:
-            with stage_for(run, language, level) as stage:
-                test(stage)
+            with setup_for(run, language, level) as setup:
+                test(setup)
         except Exception as error:
             error.add_note(f'in {language}')
             raise

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from e2e.clients.puppet import GO, Stage, stage_for
+from e2e.clients.puppet import GO, Setup, setup_for
 from support.checkout import ROOT
 from support.run import Run
 
@@ -22,56 +22,56 @@ def example_of(language: str) -> str:
     return re.findall(rf'^```{language.lower()}\n(.*?)^```$', section, re.M | re.S)[0]
 
 
-def does(stage: Stage, folder: Path, *command: object, **environment: str) -> str:
+def call(setup: Setup, folder: Path, *command: object, **environment: str) -> str:
     folder.mkdir(exist_ok=True)
-    endpoint = f'127.0.0.1:{stage.cluster.members[0].port}'
+    endpoint = f'127.0.0.1:{setup.cluster.members[0].port}'
     ran = subprocess.run([str(word) for word in command], cwd=folder, capture_output=True, text=True,
                          timeout=200, env={**os.environ, 'GAVEL_ENDPOINTS': endpoint, **environment})
     assert ran.returncode == 0, f'{command}: {ran.stdout}{ran.stderr}'
     return ran.stdout
 
 
-def expect_example_done(stage: Stage, said: str) -> None:
-    assert said == f'deploying with token {stage.lock()["last_release"]["token"]}\n', said
-    assert not stage.lock()['held']
-    stage.ask('DELETE', '/v1/config/app/build')
+def expect_example_done(setup: Setup, said: str) -> None:
+    assert said == f'deploying with token {setup.lock()["last_release"]["token"]}\n', said
+    assert not setup.lock()['held']
+    setup.ask('DELETE', '/v1/config/app/build')
 
 
-def repository_in(stage: Stage) -> Path:
+def repository_in(setup: Setup) -> Path:
     """Creates a repository of the clients, because the checkout may be an archive or have changes."""
-    repository = stage.cluster.folder / 'gavel.git'
+    repository = setup.cluster.folder / 'gavel.git'
     shutil.copytree(ROOT / 'clients', repository / 'clients')
     for words in (['init', '-b', 'main'], ['add', '.'], ['commit', '-m', 'clients']):
-        does(stage, repository, 'git', '-c', 'user.name=test', '-c', 'user.email=test@gavel.invalid', *words)
+        call(setup, repository, 'git', '-c', 'user.name=test', '-c', 'user.email=test@gavel.invalid', *words)
     return repository
 
 
 def test_python_and_javascript_install_from_their_packages_and_python_from_git(run: Run) -> None:
-    with stage_for(run, 'python') as stage:
-        folder = stage.cluster.folder
-        made = does(stage, folder, ROOT / 'scripts/package-clients', folder / 'made').split()
+    with setup_for(run, 'python') as setup:
+        folder = setup.cluster.folder
+        made = call(setup, folder, ROOT / 'scripts/package-clients', folder / 'made').split()
         [wheel], [packed] = ([each for each in made if each.endswith(kind)] for kind in ('.whl', '.tgz'))
         for name, source in (('wheel', wheel),
-                             ('git', f'git+file://{repository_in(stage)}#subdirectory=clients/python')):
-            does(stage, folder / name, *PIP, '--target=.', source)
+                             ('git', f'git+file://{repository_in(setup)}#subdirectory=clients/python')):
+            call(setup, folder / name, *PIP, '--target=.', source)
             assert (folder / name / 'gavel/py.typed').exists()
-            said = does(stage, folder / name, '/usr/bin/python3', '-c', example_of('Python'))
-            expect_example_done(stage, said)
+            said = call(setup, folder / name, '/usr/bin/python3', '-c', example_of('Python'))
+            expect_example_done(setup, said)
 
-        does(stage, folder / 'npm', 'npm', 'install', '--offline', '--no-audit', '--prefix=.', packed)
+        call(setup, folder / 'npm', 'npm', 'install', '--offline', '--no-audit', '--prefix=.', packed)
         (folder / 'npm/main.mjs').write_text(example_of('JavaScript'))
-        expect_example_done(stage, does(stage, folder / 'npm', 'node', 'main.mjs'))
+        expect_example_done(setup, call(setup, folder / 'npm', 'node', 'main.mjs'))
 
 
 def test_go_installs_from_git(run: Run) -> None:
-    with stage_for(run, 'go') as stage:
-        folder = stage.cluster.folder / 'program'
-        go = {**GO, 'GOPATH': str(stage.cluster.folder / 'path'), 'GOFLAGS': '-buildvcs=false -modcacherw',
+    with setup_for(run, 'go') as setup:
+        folder = setup.cluster.folder / 'program'
+        go = {**GO, 'GOPATH': str(setup.cluster.folder / 'path'), 'GOFLAGS': '-buildvcs=false -modcacherw',
               'GOPROXY': 'direct', 'GOPRIVATE': 'gavel.invalid',
-              'GIT_CONFIG_COUNT': '1', 'GIT_CONFIG_KEY_0': f'url.file://{repository_in(stage)}.insteadOf',
+              'GIT_CONFIG_COUNT': '1', 'GIT_CONFIG_KEY_0': f'url.file://{repository_in(setup)}.insteadOf',
               'GIT_CONFIG_VALUE_0': 'https://gavel.invalid/gavel'}
-        does(stage, folder, 'go', 'mod', 'init', 'program', **go)
-        does(stage, folder, 'go', 'get', f'{MODULE}@main', **go)
+        call(setup, folder, 'go', 'mod', 'init', 'program', **go)
+        call(setup, folder, 'go', 'get', f'{MODULE}@main', **go)
         (folder / 'main.go').write_text(example_of('Go'))
-        expect_example_done(stage, does(stage, folder, 'go', 'run', '.', **go))
-        does(stage, ROOT / 'clients/go', 'go', 'test', '.', **GO)
+        expect_example_done(setup, call(setup, folder, 'go', 'run', '.', **go))
+        call(setup, ROOT / 'clients/go', 'go', 'test', '.', **GO)

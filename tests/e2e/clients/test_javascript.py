@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from e2e.clients.javascript import BLOCK, PACKAGE, one_member
-from e2e.clients.puppet import Stage
+from e2e.clients.puppet import Setup
 from support.checkout import ROOT
 from support.run import Run
 
@@ -19,29 +19,29 @@ pytestmark = pytest.mark.unsanitized('it measures fractions of short TTLs')
 TOOLS = ROOT / 'tests/lint/node_modules'
 
 
-def in_node(stage: Stage, program: str) -> subprocess.CompletedProcess[str]:
+def in_node(setup: Setup, program: str) -> subprocess.CompletedProcess[str]:
     """Runs the program inside the package, where the package's name resolves to itself."""
     start = f'import {{Gavel}} from "gavel-client"; const gavel = new Gavel(); {BLOCK}'
     return subprocess.run(
         ['node', '--input-type=module', '-e', start + program], cwd=PACKAGE, text=True, capture_output=True,
-        timeout=30, env={**os.environ, 'GAVEL_ENDPOINTS': f'127.0.0.1:{stage.cluster.members[0].port}'})
+        timeout=30, env={**os.environ, 'GAVEL_ENDPOINTS': f'127.0.0.1:{setup.cluster.members[0].port}'})
 
 
 def test_node_keeps_running_for_a_wait_but_not_for_a_lock_or_a_session(run: Run) -> None:
-    with one_member(run) as stage:
-        stage.ask('PUT', '/v1/locks/deploy?ttl=2s')
-        ran = in_node(stage, '''
+    with one_member(run) as setup:
+        setup.ask('PUT', '/v1/locks/deploy?ttl=2s')
+        ran = in_node(setup, '''
             await gavel.session();
             await gavel.acquire('deploy', {ttl: 60_000, timeout: 60_000, holdAtMost: 60_000, onLost: 'exit'});
             for await (const step of gavel.watch()) break;
             console.log(Date.now() / 1000);''')
         assert (ran.returncode, ran.stderr) == (0, '') and time.time() - float(ran.stdout) < 1, ran
-        assert stage.lock()['held']
+        assert setup.lock()['held']
 
 
 def test_node_keeps_running_for_a_block_that_waits_for_the_loss_of_its_lock(run: Run) -> None:
-    with one_member(run) as stage:
-        ran = in_node(stage, '''
+    with one_member(run) as setup:
+        ran = in_node(setup, '''
             const {once} = await import('node:events');
             await gavel.lock('a', {holdAtMost: 500}, ({signal}) => once(signal, 'abort'))
                 .catch((error) => console.log(error.name));''')
@@ -49,11 +49,11 @@ def test_node_keeps_running_for_a_block_that_waits_for_the_loss_of_its_lock(run:
 
 
 def test_a_full_thread_pool_loses_no_lock_when_the_endpoint_is_a_host_name(run: Run) -> None:
-    with one_member(run) as stage, tempfile.TemporaryDirectory() as folder:
+    with one_member(run) as setup, tempfile.TemporaryDirectory() as folder:
         os.mkfifo(f'{folder}/pipe')
-        ran = in_node(stage, f'''
+        ran = in_node(setup, f'''
             const fs = await import('node:fs');
-            const named = new Gavel({{endpoints: 'localhost:{stage.cluster.members[0].port}'}});
+            const named = new Gavel({{endpoints: 'localhost:{setup.cluster.members[0].port}'}});
             await named.lock('a', {{ttl: 3000}}, async () => {{
                 for (let count = 0; count < 4; count++) fs.open('{folder}/pipe', () => {{}});
                 await new Promise((resolve) => setTimeout(resolve, 3000));
@@ -63,16 +63,16 @@ def test_a_full_thread_pool_loses_no_lock_when_the_endpoint_is_a_host_name(run: 
 
 
 def test_7_the_session_of_a_lock_takes_no_other_lock(run: Run) -> None:
-    with one_member(run) as stage:
-        ran = in_node(stage, '''
+    with one_member(run) as setup:
+        ran = in_node(setup, '''
             const {session} = await gavel.acquire('a');
             await gavel.acquire('b', {session}).catch((error) => console.log(error.name));''')
-        assert ran.stdout == 'TypeError\n' and not stage.lock('b')['held'], ran
+        assert ran.stdout == 'TypeError\n' and not setup.lock('b')['held'], ran
 
 
 def test_a_check_in_a_blocked_loop_sees_renewals_and_losses(run: Run) -> None:
-    with one_member(run) as stage:
-        ran = in_node(stage, '''
+    with one_member(run) as setup:
+        ran = in_node(setup, '''
             const names = ['kept', 'taken'];
             const locks = await Promise.all(names.map((name) => gavel.acquire(name, {ttl: 3000})));
             await fetch(`http://${process.env.GAVEL_ENDPOINTS}/v1/locks/taken?force=true&reason=test`
@@ -86,20 +86,20 @@ def test_a_check_in_a_blocked_loop_sees_renewals_and_losses(run: Run) -> None:
 
 
 def test_a_loss_stops_the_work_or_else_the_process(run: Run) -> None:
-    with one_member(run) as stage:
-        ran = in_node(stage, '''
+    with one_member(run) as setup:
+        ran = in_node(setup, '''
             const {setTimeout: pause} = await import('node:timers/promises');
             const options = {holdAtMost: 100, onLost: 'exit'};
             await gavel.lock('a', options, ({signal}) => pause(60_000, null, {signal}))
                 .catch((error) => console.log(error.name));
             await gavel.lock('b', options, () => pause(60_000));''')
         assert (ran.returncode, ran.stdout) == (122, 'LockLost\n'), ran
-        assert not stage.lock('a')['held'] and stage.lock('b')['held']
+        assert not setup.lock('a')['held'] and setup.lock('b')['held']
 
 
 def test_an_invalid_call_is_rejected_before_anything_is_sent(run: Run) -> None:
-    with one_member(run) as stage:
-        ran = in_node(stage, '''
+    with one_member(run) as setup:
+        ran = in_node(setup, '''
             const calls = [gavel.put('a', '', {if_revision: 3}), gavel.put('a', undefined),
                            gavel.put('a', [NaN]), gavel.put('a', '', {guard: null}), gavel.lock('a', {}),
                            gavel.acquire('a', {timeout: '5s'}), gavel.acquire('a', {onLost: 'quit'}),
@@ -107,7 +107,7 @@ def test_an_invalid_call_is_rejected_before_anything_is_sent(run: Run) -> None:
                            gavel.put('a', '', {contentType: 'a\\nb'})];
             for (const {reason} of await Promise.allSettled(calls)) console.log(reason?.name);''')
         assert ran.stdout.split() == ['TypeError'] * 10, ran
-        assert not stage.sessions() and not stage.ask('GET', '/v1/config?prefix=')['items']
+        assert not setup.sessions() and not setup.ask('GET', '/v1/config?prefix=')['items']
 
 
 def test_the_declarations_compile_a_typical_program_and_match_the_code() -> None:

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from e2e.clients.puppet import PYTHON, Stage, stage_for
+from e2e.clients.puppet import PYTHON, Setup, setup_for
 from support.asking import await_that
 from support.run import Run
 
@@ -17,8 +17,8 @@ pytestmark = pytest.mark.unsanitized('it measures fractions of short TTLs')
 
 
 @contextlib.contextmanager
-def program(stage: Stage, text: str, code: int = 0) -> Iterator[subprocess.Popen[str]]:
-    endpoints = ','.join(f'127.0.0.1:{member.port}' for member in stage.cluster.members)
+def program(setup: Setup, text: str, code: int = 0) -> Iterator[subprocess.Popen[str]]:
+    endpoints = ','.join(f'127.0.0.1:{member.port}' for member in setup.cluster.members)
     source = f'import asyncio, os, threading, time\nfrom gavel import *\n{textwrap.dedent(text)}'
     with subprocess.Popen([sys.executable, '-u', '-c', source], stdout=subprocess.PIPE, text=True,
                           env={**os.environ, **PYTHON, 'GAVEL_ENDPOINTS': endpoints}) as process:
@@ -30,7 +30,7 @@ def program(stage: Stage, text: str, code: int = 0) -> Iterator[subprocess.Popen
 
 
 def test_11_a_forked_child_holds_nothing_and_releases_nothing(run: Run) -> None:
-    with stage_for(run, 'python') as stage, program(stage, '''
+    with setup_for(run, 'python') as setup, program(setup, '''
         gavel = Gavel()
         with gavel.lock('deploy') as lock:
             if (child := os.fork()) == 0:
@@ -49,8 +49,8 @@ def test_11_a_forked_child_holds_nothing_and_releases_nothing(run: Run) -> None:
 
 
 def test_a_forked_child_writes_under_its_own_client_id(run: Run) -> None:
-    with stage_for(run, 'python') as stage:
-        with program(stage, '''
+    with setup_for(run, 'python') as setup:
+        with program(setup, '''
             gavel = Gavel()
             gavel.put('key', 'value')
             if (child := os.fork()) == 0:
@@ -60,12 +60,12 @@ def test_a_forked_child_writes_under_its_own_client_id(run: Run) -> None:
             gavel.put('key', 'value')
                 '''):
             pass
-        assert stage.ask('GET', '/v1/config/key?meta=true')['version'] == 3
+        assert setup.ask('GET', '/v1/config/key?meta=true')['version'] == 3
 
 
 @pytest.mark.smoke
 def test_9_threads_exclude_each_other_and_any_may_release(run: Run) -> None:
-    with stage_for(run, 'python') as stage, program(stage, '''
+    with setup_for(run, 'python') as setup, program(setup, '''
         from concurrent.futures import ThreadPoolExecutor
         gavel = Gavel()
         gavel.put('count', 0)
@@ -92,19 +92,19 @@ def test_ctrl_c_releases_the_lock_or_leaves_the_queue(run: Run) -> None:
         except KeyboardInterrupt:
             os._exit(7)
         '''
-    with stage_for(run, 'python') as stage:
-        with program(stage, text, 7) as holder:
+    with setup_for(run, 'python') as setup:
+        with program(setup, text, 7) as holder:
             assert holder.stdout and holder.stdout.readline() == 'held\n'
-            with program(stage, text, 7) as waiter:
-                stage.await_queue(1)
+            with program(setup, text, 7) as waiter:
+                setup.await_queue(1)
                 waiter.send_signal(signal.SIGINT)
-            assert not stage.lock()['queue']
+            assert not setup.lock()['queue']
             holder.send_signal(signal.SIGINT)
-        assert not stage.sessions()
+        assert not setup.sessions()
 
 
 def test_a_loss_cancels_the_body_and_other_cancellations_propagate(run: Run) -> None:
-    with stage_for(run, 'python') as stage, program(stage, '''
+    with setup_for(run, 'python') as setup, program(setup, '''
         async def main():
             gavel = AsyncGavel()
             try:
@@ -121,12 +121,12 @@ def test_a_loss_cancels_the_body_and_other_cancellations_propagate(run: Run) -> 
                 os._exit(7)
         asyncio.run(main())
             ''', 7):
-        await_that('it holds', lambda: stage.lock()['held'])
-        stage.ask('DELETE', '/v1/locks/deploy?force=true&reason=test')
+        await_that('it holds', lambda: setup.lock()['held'])
+        setup.ask('DELETE', '/v1/locks/deploy?force=true&reason=test')
 
 
 def test_4_a_lock_serves_one_block_and_only_while_it_is_held(run: Run) -> None:
-    with stage_for(run, 'python') as stage, program(stage, '''
+    with setup_for(run, 'python') as setup, program(setup, '''
         from unittest import TestCase
         with Gavel().lock('deploy') as lock:
             TestCase().assertRaises(RuntimeError, lock.__enter__)
@@ -139,7 +139,7 @@ def test_4_a_lock_serves_one_block_and_only_while_it_is_held(run: Run) -> None:
 
 
 def test_4_a_loop_that_was_blocked_enters_no_body_without_the_lock(run: Run) -> None:
-    with stage_for(run, 'python') as stage, program(stage, '''
+    with setup_for(run, 'python') as setup, program(setup, '''
         async def main():
             asyncio.get_running_loop().call_soon(time.sleep, 2)
             try:
@@ -153,7 +153,7 @@ def test_4_a_loop_that_was_blocked_enters_no_body_without_the_lock(run: Run) -> 
 
 
 def test_8_ctrl_c_within_a_release_keeps_no_lock(run: Run) -> None:
-    with stage_for(run, 'python') as stage, program(stage, '''
+    with setup_for(run, 'python') as setup, program(setup, '''
         from unittest import TestCase, mock
         lock = Gavel().lock(['a', 'b'], ttl=60)
         with mock.patch.object(lock.session, 'release', side_effect=KeyboardInterrupt):
@@ -164,7 +164,7 @@ def test_8_ctrl_c_within_a_release_keeps_no_lock(run: Run) -> None:
 
 
 def test_a_process_without_a_free_descriptor_keeps_using_its_connections(run: Run) -> None:
-    with stage_for(run, 'python') as stage, program(stage, '''
+    with setup_for(run, 'python') as setup, program(setup, '''
         import resource
         gavel = Gavel()
         gavel.put('key', 'value')
@@ -175,7 +175,7 @@ def test_a_process_without_a_free_descriptor_keeps_using_its_connections(run: Ru
 
 
 def test_a_write_that_is_cancelled_is_not_sent_again(run: Run) -> None:
-    with stage_for(run, 'python') as stage, program(stage, '''
+    with setup_for(run, 'python') as setup, program(setup, '''
         import socket
         async def main():
             with socket.create_server(('127.0.0.1', 0)) as silent:
@@ -193,7 +193,7 @@ def test_a_write_that_is_cancelled_is_not_sent_again(run: Run) -> None:
 
 
 def test_errors_name_a_missing_file_and_an_oversized_value(run: Run) -> None:
-    with stage_for(run, 'python') as stage, program(stage, '''
+    with setup_for(run, 'python') as setup, program(setup, '''
         from unittest import TestCase
         TestCase().assertRaisesRegex(GavelError, 'missing.crt', Gavel(ca='missing.crt').get, 'key')
         TestCase().assertRaisesRegex(GavelError, 'too-large', Gavel().put, 'key', bytes(20 << 20))

@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from e2e.clients.puppet import Puppet, Stage, in_each_language
+from e2e.clients.puppet import Driver, Setup, in_each_language
 from support.asking import await_that
 from support.proxy import Fault, Rejection
 
@@ -22,68 +22,68 @@ def routes(sent: list[bytes]) -> list[str]:
     return ['/'.join(request.decode().partition(' HTTP/')[0].split('/')[:3]) for request in sent]
 
 
-def requests_of_a_hold(stage: Stage, puppet: Puppet, *faults: Fault | Rejection,
+def requests_of_a_hold(setup: Setup, driver: Driver, *faults: Fault | Rejection,
                        ttl: int = TTL, **options: object) -> list[str]:
-    sent = puppet.faults.script(*faults)
-    session = puppet.hold('deploy', 'a', ttl=ttl, **options)['session']
-    [shown] = stage.sessions()
-    assert shown['id'] == session and shown['name'].endswith(f':{puppet.process.pid}'), shown
+    sent = driver.faults.script(*faults)
+    session = driver.hold('deploy', 'a', ttl=ttl, **options)['session']
+    [shown] = setup.sessions()
+    assert shown['id'] == session and shown['name'].endswith(f':{driver.process.pid}'), shown
     assert shown['ttl'] == f'{ttl}s' and shown['lock_delay'] == f'{options.get("lock_delay", 0)}s', shown
-    assert puppet.end() is None and not stage.sessions()
+    assert driver.end() is None and not setup.sessions()
     return routes(sent)
 
 
 @in_each_language
-def test_a_free_lock_takes_two_requests(stage: Stage) -> None:
-    puppet = stage.puppet()
-    assert requests_of_a_hold(stage, puppet) == [ACQUIRE, CLOSE]
-    assert requests_of_a_hold(stage, puppet, ttl=TTL - 7, lock_delay=7, limit=2) == [ACQUIRE, CLOSE]
+def test_a_free_lock_takes_two_requests(setup: Setup) -> None:
+    driver = setup.driver()
+    assert requests_of_a_hold(setup, driver) == [ACQUIRE, CLOSE]
+    assert requests_of_a_hold(setup, driver, ttl=TTL - 7, lock_delay=7, limit=2) == [ACQUIRE, CLOSE]
 
-    sent = puppet.faults.script()
-    puppet.tell('hold', names=['one', 'two'], ttl=TTL - 7, lock_delay=7)
-    session = puppet.take('held')['session']
-    assert routes(sent) == ['POST /v1/locks'] and stage.sessions()[0]['lock_delay'] == '7s'
-    assert [stage.lock(name)['holders'][0]['session'] for name in ('one', 'two')] == [session] * 2
-    assert puppet.end() is None and not stage.sessions()
+    sent = driver.faults.script()
+    driver.send('hold', names=['one', 'two'], ttl=TTL - 7, lock_delay=7)
+    session = driver.take('held')['session']
+    assert routes(sent) == ['POST /v1/locks'] and setup.sessions()[0]['lock_delay'] == '7s'
+    assert [setup.lock(name)['holders'][0]['session'] for name in ('one', 'two')] == [session] * 2
+    assert driver.end() is None and not setup.sessions()
 
 
 @in_each_language
-def test_a_held_lock_is_tried_once_and_then_waited_for(stage: Stage) -> None:
-    holder = stage.ask('PUT', '/v1/locks/deploy?ttl=5m')['session']
-    puppet = stage.puppet()
-    sent = puppet.faults.script()
-    puppet.tell('hold', names=['deploy'], ttl=TTL)
-    stage.await_queue(1)
-    stage.ask('DELETE', f'/v1/sessions/{holder}')
-    puppet.take('held')
+def test_a_held_lock_is_tried_once_and_then_waited_for(setup: Setup) -> None:
+    holder = setup.ask('PUT', '/v1/locks/deploy?ttl=5m')['session']
+    driver = setup.driver()
+    sent = driver.faults.script()
+    driver.send('hold', names=['deploy'], ttl=TTL)
+    setup.await_queue(1)
+    setup.ask('DELETE', f'/v1/sessions/{holder}')
+    driver.take('held')
     assert routes(sent) == [ACQUIRE, OPEN, ACQUIRE]
 
 
 @functools.partial(in_each_language, level=LAST_LEVEL_WITH_THREE_REQUESTS)
-def test_an_older_cluster_takes_three_requests_and_is_checked_once_a_minute(stage: Stage) -> None:
-    puppet, three = stage.puppet(), [OPEN, ACQUIRE, CLOSE]
-    assert requests_of_a_hold(stage, puppet, timeout=0) == [ACQUIRE, *three]
-    assert requests_of_a_hold(stage, puppet) == three
-    puppet.ask('sleep', seconds=61)
-    assert requests_of_a_hold(stage, puppet, ttl=TTL - 7, lock_delay=7) == [ACQUIRE, *three]
-    puppet.ask('sleep', seconds=61)
-    assert requests_of_a_hold(stage, puppet, Rejection(409, 'needs-level')) == [ACQUIRE, *three]
-    puppet.ask('sleep', seconds=61)
-    puppet.tell('hold', names=['one', 'two'])
-    puppet.take('held')
+def test_an_older_cluster_takes_three_requests_and_is_checked_once_a_minute(setup: Setup) -> None:
+    driver, three = setup.driver(), [OPEN, ACQUIRE, CLOSE]
+    assert requests_of_a_hold(setup, driver, timeout=0) == [ACQUIRE, *three]
+    assert requests_of_a_hold(setup, driver) == three
+    driver.ask('sleep', seconds=61)
+    assert requests_of_a_hold(setup, driver, ttl=TTL - 7, lock_delay=7) == [ACQUIRE, *three]
+    driver.ask('sleep', seconds=61)
+    assert requests_of_a_hold(setup, driver, Rejection(409, 'needs-level')) == [ACQUIRE, *three]
+    driver.ask('sleep', seconds=61)
+    driver.send('hold', names=['one', 'two'])
+    driver.take('held')
 
     # A late try would remove its session from the queue.
-    puppet.faults.script(Fault.NONE, Fault.DELAY_REQUEST)
-    puppet.tell('hold', 'b', names=['one'])
-    order = stage.await_queue(1, 'one')
-    assert puppet.faults.held_back
-    puppet.faults.deliver()
-    assert [each['session'] for each in stage.lock('one')['queue']] == order
+    driver.faults.script(Fault.NONE, Fault.DELAY_REQUEST)
+    driver.send('hold', 'b', names=['one'])
+    order = setup.await_queue(1, 'one')
+    assert driver.faults.held_back
+    driver.faults.deliver()
+    assert [each['session'] for each in setup.lock('one')['queue']] == order
 
 
 @in_each_language
-def test_1_the_lease_counts_from_before_the_first_attempt(stage: Stage) -> None:
-    puppet = stage.puppet()
+def test_1_the_lease_counts_from_before_the_first_attempt(setup: Setup) -> None:
+    driver = setup.driver()
     keep_alives: list[bytes] = []
 
     def choose(request: bytes) -> Fault:
@@ -92,40 +92,40 @@ def test_1_the_lease_counts_from_before_the_first_attempt(stage: Stage) -> None:
         keep_alives.append(request)
         return Fault.LOSE_RESPONSE
 
-    puppet.faults.choose = choose
-    puppet.tell('hold', names=['deploy'], ttl=TTL)
-    assert puppet.faults.has_response.wait(20)
-    puppet.ask('sleep', 'clock', seconds=TTL // 2 + 1)
-    puppet.faults.release_responses.set()
+    driver.faults.choose = choose
+    driver.send('hold', names=['deploy'], ttl=TTL)
+    assert driver.faults.has_response.wait(20)
+    driver.ask('sleep', 'clock', seconds=TTL // 2 + 1)
+    driver.faults.release_responses.set()
     await_that('keep-alives have failed', lambda: len(keep_alives) >= 2, 10)
-    assert not puppet.has('held')
-    puppet.faults.script()
-    assert puppet.take('held')['session'] == stage.lock()['holders'][0]['session']
+    assert not driver.has('held')
+    driver.faults.script()
+    assert driver.take('held')['session'] == setup.lock()['holders'][0]['session']
 
 
 @in_each_language
-def test_4_a_retry_whose_grant_has_ended_acquires_again(stage: Stage) -> None:
-    puppet = stage.puppet()
+def test_4_a_retry_whose_grant_has_ended_acquires_again(setup: Setup) -> None:
+    driver = setup.driver()
     revoked: list[int] = []
 
     def revoke_before_the_repeat(_: bytes) -> Fault:
-        revoked.append(stage.lock()['holders'][0]['token'])
-        stage.ask('DELETE', '/v1/locks/deploy?force=true&reason=test')
-        puppet.faults.script()
+        revoked.append(setup.lock()['holders'][0]['token'])
+        setup.ask('DELETE', '/v1/locks/deploy?force=true&reason=test')
+        driver.faults.script()
         return Fault.NONE
 
     def lose_the_response(_: bytes) -> Fault:
-        puppet.faults.choose = revoke_before_the_repeat
+        driver.faults.choose = revoke_before_the_repeat
         return Fault.LOSE_RESPONSE
 
-    puppet.faults.choose = lose_the_response
-    token = puppet.hold(ttl=TTL)['token']
-    assert stage.lock()['holders'][0]['token'] == token > revoked[0] and len(stage.sessions()) == 1
+    driver.faults.choose = lose_the_response
+    token = driver.hold(ttl=TTL)['token']
+    assert setup.lock()['holders'][0]['token'] == token > revoked[0] and len(setup.sessions()) == 1
 
 
 @in_each_language
-def test_5_a_try_that_times_out_leaves_nothing(stage: Stage) -> None:
-    puppet = stage.puppet()
+def test_5_a_try_that_times_out_leaves_nothing(setup: Setup) -> None:
+    driver = setup.driver()
     sent_at: list[float] = []
 
     # All responses are lost until the 2 s of the try are over.
@@ -133,15 +133,15 @@ def test_5_a_try_that_times_out_leaves_nothing(stage: Stage) -> None:
         sent_at.append(time.monotonic())
         return Fault.HANG if sent_at[-1] < sent_at[0] + 2.2 else Fault.NONE
 
-    puppet.faults.choose = choose
-    puppet.tell('hold', names=['deploy'], ttl=TTL, timeout=0)
-    assert puppet.take('ended')['error'] == 'unavailable'
-    assert stage.lock()['last_release']['reason'] == 'ended' and not stage.sessions()
+    driver.faults.choose = choose
+    driver.send('hold', names=['deploy'], ttl=TTL, timeout=0)
+    assert driver.take('ended')['error'] == 'unavailable'
+    assert setup.lock()['last_release']['reason'] == 'ended' and not setup.sessions()
 
 
 @in_each_language
-def test_5_a_try_that_is_rejected_after_a_lost_response_leaves_nothing(stage: Stage) -> None:
-    puppet = stage.puppet()
+def test_5_a_try_that_is_rejected_after_a_lost_response_leaves_nothing(setup: Setup) -> None:
+    driver = setup.driver()
     sent_at: list[float] = []
 
     # The retries are rejected until the 2 s of the try are over.
@@ -151,29 +151,29 @@ def test_5_a_try_that_is_rejected_after_a_lost_response_leaves_nothing(stage: St
             return Fault.LOSE_RESPONSE
         return Rejection(503, 'no-leader') if sent_at[-1] < sent_at[0] + 2.5 else Fault.NONE
 
-    puppet.faults.choose = choose
-    puppet.tell('hold', names=['deploy'], ttl=TTL, timeout=0)
-    assert puppet.take('ended')['error'] == 'unavailable'
-    assert not stage.sessions() and stage.lock()['last_release']['reason'] == 'ended'
+    driver.faults.choose = choose
+    driver.send('hold', names=['deploy'], ttl=TTL, timeout=0)
+    assert driver.take('ended')['error'] == 'unavailable'
+    assert not setup.sessions() and setup.lock()['last_release']['reason'] == 'ended'
 
 
 @in_each_language
-def test_5_a_cancelled_try_that_arrives_late_gets_no_lock(stage: Stage) -> None:
-    puppet = stage.puppet()
-    sent = puppet.faults.script(Fault.DELAY_REQUEST, Fault.HANG)
-    puppet.tell('hold', names=['deploy'], ttl=TTL)
+def test_5_a_cancelled_try_that_arrives_late_gets_no_lock(setup: Setup) -> None:
+    driver = setup.driver()
+    sent = driver.faults.script(Fault.DELAY_REQUEST, Fault.HANG)
+    driver.send('hold', names=['deploy'], ttl=TTL)
     await_that('the try is repeated', lambda: len(sent) == 2)
-    assert puppet.end('cancel') == 'cancelled' and puppet.faults.held_back
-    puppet.faults.deliver()
-    assert not stage.lock()['held'] and not stage.sessions()
+    assert driver.end('cancel') == 'cancelled' and driver.faults.held_back
+    driver.faults.deliver()
+    assert not setup.lock()['held'] and not setup.sessions()
 
 
 @in_each_language
-def test_5_a_first_request_that_arrives_after_the_failure_gets_no_long_lock(stage: Stage) -> None:
-    puppet = stage.puppet()
-    puppet.faults.choose = lambda _: Fault.DELAY_REQUEST
+def test_5_a_first_request_that_arrives_after_the_failure_gets_no_long_lock(setup: Setup) -> None:
+    driver = setup.driver()
+    driver.faults.choose = lambda _: Fault.DELAY_REQUEST
     for number, (ttl, lock_delay) in enumerate([(3600, 0), (TTL, 1)], 1):
-        puppet.tell('hold', names=['deploy'], ttl=ttl, lock_delay=lock_delay, timeout=0)
-        assert puppet.take('ended')['error'] == 'unavailable'
-        puppet.faults.deliver()
-        assert not stage.lock()['held'] and len(stage.sessions()) == number
+        driver.send('hold', names=['deploy'], ttl=ttl, lock_delay=lock_delay, timeout=0)
+        assert driver.take('ended')['error'] == 'unavailable'
+        driver.faults.deliver()
+        assert not setup.lock()['held'] and len(setup.sessions()) == number

@@ -18,7 +18,7 @@ def test_no_route_reveals_or_changes_anything_without_a_permission(run: Run) -> 
     routes = re.findall(r'served\((?:Method::)?(\w+), "([^"]+)"', (ROOT / 'api/consul/routes.cc').read_text())
     assert len(routes) > 30
     with ConsulCluster(run) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         admin = cluster.agent(token=cluster.enrol('admin', is_operator=True).token)
         session = admin.open_session()
         assert admin.call('PUT', f'kv/secret?acquire={session}', b'secret')
@@ -41,7 +41,7 @@ def test_no_route_reveals_or_changes_anything_without_a_permission(run: Run) -> 
 @pytest.mark.smoke
 def test_a_token_reaches_what_its_policy_covers(run: Run) -> None:
     with ConsulCluster(run) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         cluster.root.call('PUT', 'config/secret', 1)
         ann, bob = (cluster.agent(1, cluster.enrol(name, APP).token) for name in ('ann', 'bob'))
         assert ann.call('PUT', 'kv/app/a') and cluster.agent().call('GET', f'kv/app/a?token={ann.token}')
@@ -64,8 +64,8 @@ def test_a_token_reaches_what_its_policy_covers(run: Run) -> None:
 
 def test_a_blocking_query_ends_when_its_token_is_revoked(run: Run) -> None:
     with ConsulCluster(run) as cluster, ThreadPoolExecutor() as pool:
-        cluster.switch_on()
-        cluster.narrow()
+        cluster.enable_access()
+        cluster.restrict_anonymous()
         caller = cluster.enrol('ann', APP)
         ann = cluster.agent(token=caller.token)
         waits = [pool.submit(ann.ask, 'GET', f'{target}&index={index_of(ann.ask("GET", target))}')
@@ -77,7 +77,7 @@ def test_a_blocking_query_ends_when_its_token_is_revoked(run: Run) -> None:
 
 def test_a_change_of_permissions_raises_the_index_of_a_tree(run: Run) -> None:
     with ConsulCluster(run) as cluster, ThreadPoolExecutor() as pool:
-        cluster.close()
+        cluster.deny_by_default()
         ann = cluster.agent(token=cluster.enrol('ann', APP).token)
         for key in 'other/a', 'app/a':
             cluster.root.call('PUT', f'config/{key}', 1)

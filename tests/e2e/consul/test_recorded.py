@@ -10,7 +10,7 @@ from support.run import Run
 
 EXAMPLES = ROOT.parent / 'shared/examples/consul'
 # The keys are the numbers of the cases. docs/consul.md lists each difference.
-DEPARTURES = {262: 'indexes begin high, so 99999999 is not ahead of them'}
+DIFFERENCES = {262: 'indexes begin high, so 99999999 is not ahead of them'}
 
 
 @pytest.mark.serial  # The replay allows some blocking queries only 10 ms of deviation.
@@ -19,5 +19,5 @@ def test_the_responses_match_the_recorded_ones(run: Run) -> None:
         pytest.skip(f'there is no {EXAMPLES}')
     with ConsulCluster(run) as cluster:
         said = output_of([sys.executable, '-B', 'replay.py', str(cluster.agent().port)], 400, cwd=EXAMPLES)
-    assert f'394 cases, {len(DEPARTURES)} failed' in said, said
-    assert set(map(int, re.findall(r'^FAIL (\d+)', said, re.M))) == DEPARTURES.keys(), said
+    assert f'394 cases, {len(DIFFERENCES)} failed' in said, said
+    assert set(map(int, re.findall(r'^FAIL (\d+)', said, re.M))) == DIFFERENCES.keys(), said

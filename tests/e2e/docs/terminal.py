@@ -9,7 +9,7 @@ from pathlib import Path
 
 from support.asking import await_that
 from support.checkout import ROOT
-from support.ports import free_ports, give_back
+from support.ports import free_ports, release_ports
 
 PAGE_PORTS = [*range(7400, 7404), *range(7500, 7504)]
 SHOW_EXIT_CODE = 'echo $?'
@@ -72,7 +72,7 @@ class Terminal:
                 if os.getsid(int(process.name)) == self.bash.pid:
                     os.kill(int(process.name), signal.SIGKILL)
         self.bash.communicate()
-        give_back(list(self.ports.values()))
+        release_ports(list(self.ports.values()))
         for log in sorted(self.work.glob('*.log')):  # pytest shows this only after a failure.
             print(f'---- {log.name}\n{log.read_text(errors="replace")[-3000:]}')
 

@@ -29,16 +29,16 @@ class Difference(Exception):
 
 
 # Reading a response that lacks a field raises one of these.
-MISFITS = (AttributeError, LookupError, TypeError, ValueError)
+PARSE_ERRORS = (AttributeError, LookupError, TypeError, ValueError)
 
 
-def misfit(trouble: Exception) -> Difference:
+def malformed(trouble: Exception) -> Difference:
     place = traceback.extract_tb(trouble.__traceback__)[-1]
     return Difference('an answer as the reference has it', f'{trouble!r} at {place.line}',
                       'Every operation, parameter, field and status.')
 
 
-class Unsettled(Exception):
+class UnknownOutcome(Exception):
     """The outcome of a write that must not be retried is unknown, so the model cannot continue."""
 
 
@@ -182,7 +182,7 @@ class Client:
         self.altered: Callable[[Request, Answer], Answer] = lambda request, answer: answer
         self.requests = self.repeats = 0
         self.journal: deque[str] = deque(maxlen=shown)
-        self.noted: Request | None = None
+        self.recorded: Request | None = None
         self.keys = itertools.count(1)
         self.kept = threading.local()
 
@@ -218,13 +218,13 @@ class Client:
             except OSError as trouble:
                 if started:
                     self.drop(port)
-                self.note(port, request, f'no answer: {trouble}')
+                self.record(port, request, f'no answer: {trouble}')
                 if started and not request.repeatable():
-                    raise Unsettled(f'{request.method} {request.target}: {trouble}') from None
+                    raise UnknownOutcome(f'{request.method} {request.target}: {trouble}') from None
                 continue
-            self.note(port, request, str(answer))
+            self.record(port, request, str(answer))
             if answer.status == 504 and not request.repeatable():
-                raise Unsettled(f'{request.method} {request.target}: {answer.code}')
+                raise UnknownOutcome(f'{request.method} {request.target}: {answer.code}')
             if answer.status not in (503, 504):
                 return answer
         raise Difference('an answer', f'none within {patience_s:.0f} s',
@@ -233,7 +233,7 @@ class Client:
     def lose(self, request: Request) -> None:
         """Sends the request, and disconnects before the response arrives."""
         port = self.port()
-        self.note(port, request, '(the answer is not waited for)')
+        self.record(port, request, '(the answer is not waited for)')
         with suppress(OSError):
             connection = Connection(port, ANSWER_MAX_S)
             connection.socket.sendall(request.encoded())
@@ -247,11 +247,11 @@ class Client:
             time.sleep(0.02)
             yield self.port()
 
-    def note(self, port: int, request: Request, answer: str) -> None:
+    def record(self, port: int, request: Request, answer: str) -> None:
         """Adds the exchange to the journal. For a polled request, only the last response is kept."""
-        if request == self.noted and request.method == 'GET' and self.journal:
+        if request == self.recorded and request.method == 'GET' and self.journal:
             self.journal.pop()
-        self.noted = request
+        self.recorded = request
         self.journal.append(f'{request.curl(port)}\n    {answer}')
 
 
@@ -259,7 +259,7 @@ class Waiter:
     """Sends a request on its own thread, because its response depends on other requests."""
 
     def __init__(self, client: Client, request: Request) -> None:
-        client.note(client.ports[0], request, '(waits, while this is done:)')
+        client.record(client.ports[0], request, '(waits, while this is done:)')
         self.outcome: Answer | Exception | None = None
         self.thread = threading.Thread(target=self.run, args=(client, request), daemon=True)
         self.thread.start()
@@ -267,10 +267,10 @@ class Waiter:
     def run(self, client: Client, request: Request) -> None:
         try:
             self.outcome = client.send(request)
-        except (Difference, Unsettled) as trouble:
+        except (Difference, UnknownOutcome) as trouble:
             self.outcome = trouble
-        except MISFITS as trouble:
-            self.outcome = misfit(trouble)
+        except PARSE_ERRORS as trouble:
+            self.outcome = malformed(trouble)
 
     def answer(self, sentence: str, patience_s: float = PATIENCE_S) -> Answer:
         self.thread.join(patience_s)

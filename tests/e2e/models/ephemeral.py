@@ -6,8 +6,8 @@ from e2e.models.client import Client, Request, Waiter, expect, path, same
 from e2e.models.keys import EPHEMERAL, NEW, Keys
 from e2e.models.values import BYTES, Value, render
 
-LAPSES = 'A session does not end before its TTL'
-CROWD = 300
+EXPIRES = 'A session does not end before its TTL'
+MANY_KEYS = 300
 PUTS = 100  # One transaction has this many puts.
 GONE_WITHIN_S = 10
 
@@ -15,8 +15,8 @@ GONE_WITHIN_S = 10
 class EphemeralKeys(Keys):
     def __init__(self, client: Client, seed: int, root: str) -> None:
         super().__init__(client, seed, root)
-        self.operations |= {'session': (4, self.session), 'lapse': (0.3, self.lapse),
-                            'crowd': (0.3, self.crowd)}
+        self.operations |= {'session': (4, self.session), 'lapse': (0.3, self.expire),
+                            'crowd': (0.3, self.many_keys)}
 
     def session(self) -> None:
         """Opens a session, or closes one and checks that its keys are deleted."""
@@ -47,7 +47,7 @@ class EphemeralKeys(Keys):
                 self.store.delete(key, self.newest)
             self.store.newest = self.newest
 
-    def lapse(self) -> None:
+    def expire(self) -> None:
         """A session without keep-alives expires, but not before its TTL."""
         if self.client.disturbed:
             return  # A response may arrive too late to show what happened; leases.py covers that.
@@ -64,17 +64,17 @@ class EphemeralKeys(Keys):
         answer = self.send('GET', f'{target}?wait=30s', {'If-None-Match': f'"{revision}"'}, None, 30)
         lasted = time.monotonic() - began
         same(404, answer.status, EPHEMERAL)
-        expect(lasted >= 1, '1 s or more', f'{lasted:.3f} s', LAPSES)
+        expect(lasted >= 1, '1 s or more', f'{lasted:.3f} s', EXPIRES)
         self.refusal(self.send('POST', f'/v1/sessions/{session}/keepalive'), 404,
                      'session-not-found', 'A keep-alive after the end: 404 `session-not-found`.')
         self.gone_with(session, [key])
 
-    def crowd(self) -> None:
+    def many_keys(self) -> None:
         """A session's keys are deleted however it ends, even if they are too many for one command."""
         names = f'{self.root[:-1]} crowd{self.newest}/'
         answer = self.send('POST', '/v1/sessions', {}, b'{"ttl":"1h","ends_with_locks":true}')
         session = str(answer.json['id'])
-        for first in range(0, CROWD, PUTS):
+        for first in range(0, MANY_KEYS, PUTS):
             puts = [{'put': {'key': f'{names}{first + each}', 'value': '', 'session': session}}
                     for each in range(PUTS)]
             answer = self.send('POST', '/v1/transactions', {}, render({'then': puts}).encode())

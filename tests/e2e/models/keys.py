@@ -4,7 +4,7 @@ from dataclasses import dataclass
 from urllib.parse import quote
 
 from e2e.models.client import Answer, Client, Request, Waiter, expect, path, same
-from e2e.models.model import HEADER, LINEARIZABLE, Event, Model, Told
+from e2e.models.model import HEADER, LINEARIZABLE, Event, EventGroup, Model
 from e2e.models.store import Change, Store, check_item
 from e2e.models.values import (BYTES, JSON, NOT_JSON, VALUE_MAX, Value, bad_names, draw_value, exact, member,
                                names_below, render, shown)
@@ -63,7 +63,7 @@ class Keys(Model):
     def some_names(self, chance: random.Random) -> list[str] | None:
         return [self.names[0], *chance.sample(self.names[1:], 2)] if chance.random() < 0.5 else None
 
-    def told(self) -> list[Told]:
+    def expected_events(self) -> list[EventGroup]:
         by_revision: dict[int, list[Event]] = {}
         for key, changes in self.store.past.items():
             for change in changes:
@@ -77,7 +77,7 @@ class Keys(Model):
         request = Request(method, target, headers, body)
         if self.chance.random() < 0.6:
             request = request.under(self.client.fresh_key())
-        answer = self.judged(self.client.send(request))
+        answer = self.checked(self.client.send(request))
         if 'Idempotency-Key' in request.headers:
             self.done = [*self.done[-30:], Done(request, answer)]
         return answer
@@ -326,7 +326,7 @@ class Keys(Model):
             else:
                 self.put_value(key, draw_value(self.chance))
         changed = self.store.now(key)
-        answer = self.judged(waiter.answer(POLL))
+        answer = self.checked(waiter.answer(POLL))
         same(200 if changed else 404, answer.status, POLL)
         if changed:
             self.check_value(changed, answer, POLL)

@@ -7,37 +7,37 @@ from typing import Any
 from e2e.models.client import Answer, Request
 
 Groups = list[tuple[int, list[dict[str, Any]]]]
-Bend = Callable[[Request, Answer], Answer | None]
+Alter = Callable[[Request, Answer], Answer | None]
 
 
 @dataclass
-class Lie:
+class WrongResponse:
     name: str
     kind: str  # This is the kind of round in which it is injected.
     # The function returns None if it does not apply to this response.
-    bend: Bend = field(default=lambda request, answer: None)
-    bend_watch: Callable[[Groups], Groups | None] = field(default=lambda groups: None)
-    told: bool = False
+    alter: Alter = field(default=lambda request, answer: None)
+    alter_watch: Callable[[Groups], Groups | None] = field(default=lambda groups: None)
+    injected: bool = False
 
     def answer(self, request: Request, answer: Answer) -> Answer:
-        bent = None if self.told else self.bend(request, answer)
-        self.told = self.told or bent is not None
-        return bent or answer
+        altered = None if self.injected else self.alter(request, answer)
+        self.injected = self.injected or altered is not None
+        return altered or answer
 
     def watched(self, groups: Groups) -> Groups:
-        bent = None if self.told else self.bend_watch(groups)
-        self.told = self.told or bent is not None
-        return groups if bent is None else bent
+        altered = None if self.injected else self.alter_watch(groups)
+        self.injected = self.injected or altered is not None
+        return groups if altered is None else altered
 
 
-def of(method: str, start: str, status: int, change: Callable[[Any], bool]) -> Bend:
+def of(method: str, start: str, status: int, change: Callable[[Any], bool]) -> Alter:
     """Returns a function that changes the body of a matching response, where that is possible."""
-    def bend(request: Request, answer: Answer) -> Answer | None:
+    def alter(request: Request, answer: Answer) -> Answer | None:
         if (request.method, answer.status) != (method, status) or not request.target.startswith(start):
             return None
         body = answer.json
         return replace(answer, body=json.dumps(body).encode()) if change(body) else None
-    return bend
+    return alter
 
 
 def add(name: str, more: int) -> Callable[[Any], bool]:
@@ -66,16 +66,16 @@ def another_byte(request: Request, answer: Answer) -> Answer | None:
     return replace(answer, body=answer.body[:-1] + bytes([answer.body[-1] ^ 1]))
 
 
-def status(method: str, start: str, real: int, told: int, **body: object) -> Bend:
-    def bend(request: Request, answer: Answer) -> Answer | None:
+def status(method: str, start: str, real: int, injected: int, **body: object) -> Alter:
+    def alter(request: Request, answer: Answer) -> Answer | None:
         if (request.method, answer.status) != (method, real) or not request.target.startswith(start):
             return None
         headers = dict(answer.headers)
-        if told >= 400:
-            body.update(status=told, type=f'urn:gavel:problem:{body["code"]}')
+        if injected >= 400:
+            body.update(status=injected, type=f'urn:gavel:problem:{body["code"]}')
             headers['content-type'] = 'application/problem+json'
-        return Answer(told, headers, json.dumps(answer.json | body).encode())
-    return bend
+        return Answer(injected, headers, json.dumps(answer.json | body).encode())
+    return alter
 
 
 def tag(answer: Answer) -> int:
@@ -95,34 +95,39 @@ class OldState:
         return old if tag(answer) > tag(old) + 20 else None
 
 
-def lies() -> list[Lie]:
+def wrong_responses() -> list[WrongResponse]:
     return [
-        Lie('a value with another byte', 'keys', another_byte),
-        Lie('a version too many', 'keys', of('PUT', '/v1/config/', 200, add('version', 1))),
-        Lie('a revision of before', 'keys', of('DELETE', '/v1/config/', 200, add('revision', -1000))),
-        Lie('a list without its last key', 'keys', of('GET', '/v1/config?', 200, shorten('items'))),
-        Lie('a history without its oldest change', 'keys',
-            of('GET', '/v1/history?', 200, shorten('changes'))),
-        Lie('a transaction without its last result', 'keys',
-            of('POST', '/v1/transactions', 200, shorten('results'))),
-        Lie('a rollback of one key more', 'keys', of('POST', '/v1/rollback', 200, add('restored', 1))),
-        Lie('a condition that is said to hold', 'keys', status('PUT', '/v1/config/', 412, 200)),
-        Lie('a guard that is said to hold', 'keys', status('PUT', '/v1/config/', 409, 200)),
-        Lie('a lock for two', 'locks', status('PUT', '/v1/locks/', 409, 201, token=1 << 50, session='s1')),
-        Lie('a lock for nobody', 'locks', status('PUT', '/v1/locks/', 201, 409, code='lock-held')),
-        Lie('a token of before', 'locks', of('PUT', '/v1/locks/', 201, add('token', -1000))),
-        Lie('a queue in another order', 'locks',
-            of('GET', '/v1/locks/', 200, swap)),
-        Lie('a lost token that is said to be live', 'locks', status('GET', '/v1/locks/', 409, 200)),
-        Lie('a session that has ended and is there', 'locks', status('GET', '/v1/sessions/', 404, 200)),
-        Lie('a read of an old state', 'rivals', OldState()),
-        Lie('a compare-and-set of an old state', 'rivals', status('PUT', '/v1/config/', 412, 200)),
-        Lie('a write that was done twice', 'rivals',
-            status('DELETE', '/v1/config/', 200, 404, code='key-not-found', revision=0)),
-        Lie('an event that is missing', 'keys', bend_watch=lambda groups: groups[:-1] if groups else None),
-        Lie('an event that comes twice', 'locks',
-            bend_watch=lambda groups: [*groups, groups[-1]] if groups else None),
-        Lie('half a revision', 'keys', bend_watch=half)]
+        WrongResponse('a value with another byte', 'keys', another_byte),
+        WrongResponse('a version too many', 'keys', of('PUT', '/v1/config/', 200, add('version', 1))),
+        WrongResponse('a revision of before', 'keys',
+                      of('DELETE', '/v1/config/', 200, add('revision', -1000))),
+        WrongResponse('a list without its last key', 'keys', of('GET', '/v1/config?', 200, shorten('items'))),
+        WrongResponse('a history without its oldest change', 'keys',
+                      of('GET', '/v1/history?', 200, shorten('changes'))),
+        WrongResponse('a transaction without its last result', 'keys',
+                      of('POST', '/v1/transactions', 200, shorten('results'))),
+        WrongResponse('a rollback of one key more', 'keys',
+                      of('POST', '/v1/rollback', 200, add('restored', 1))),
+        WrongResponse('a condition that is said to hold', 'keys', status('PUT', '/v1/config/', 412, 200)),
+        WrongResponse('a guard that is said to hold', 'keys', status('PUT', '/v1/config/', 409, 200)),
+        WrongResponse('a lock for two', 'locks',
+                      status('PUT', '/v1/locks/', 409, 201, token=1 << 50, session='s1')),
+        WrongResponse('a lock for nobody', 'locks', status('PUT', '/v1/locks/', 201, 409, code='lock-held')),
+        WrongResponse('a token of before', 'locks', of('PUT', '/v1/locks/', 201, add('token', -1000))),
+        WrongResponse('a queue in another order', 'locks',
+                      of('GET', '/v1/locks/', 200, swap)),
+        WrongResponse('a lost token that is said to be live', 'locks', status('GET', '/v1/locks/', 409, 200)),
+        WrongResponse('a session that has ended and is there', 'locks',
+                      status('GET', '/v1/sessions/', 404, 200)),
+        WrongResponse('a read of an old state', 'rivals', OldState()),
+        WrongResponse('a compare-and-set of an old state', 'rivals', status('PUT', '/v1/config/', 412, 200)),
+        WrongResponse('a write that was done twice', 'rivals',
+                      status('DELETE', '/v1/config/', 200, 404, code='key-not-found', revision=0)),
+        WrongResponse('an event that is missing', 'keys',
+                      alter_watch=lambda groups: groups[:-1] if groups else None),
+        WrongResponse('an event that comes twice', 'locks',
+                      alter_watch=lambda groups: [*groups, groups[-1]] if groups else None),
+        WrongResponse('half a revision', 'keys', alter_watch=half)]
 
 
 def half(groups: Groups) -> Groups | None:

@@ -5,7 +5,7 @@ from typing import Any
 from urllib.parse import quote
 
 from e2e.models.client import PATIENCE_S, Answer, Client, Request, Waiter, expect, path, same
-from e2e.models.model import Event, Model, Told
+from e2e.models.model import Event, EventGroup, Model
 from e2e.models.queues import Ask, Hold, Locks, Session, Want
 from e2e.models.values import render
 
@@ -23,7 +23,7 @@ VIEW = 'Who holds the lock, who waits for it, and how it was last let go.'
 LIVE = '200 if this is the live token, 409 `stale-token` if not.'
 LISTED = 'List locks that are held, waited for, or remembered for their last release.'
 OF_SESSION = 'One session, with the locks it holds and waits for.'
-LAPSES = 'A session does not end before its TTL'
+EXPIRES = 'A session does not end before its TTL'
 DELAY = 'how long nobody gets a lock that this session lost by lapsing'
 STILL_SO = 'By the cluster\'s word a lock has one holder, or some that share it'
 ONE_CALL = 'Without a session in the body, `?ttl=` makes one in the same command'
@@ -57,7 +57,7 @@ class LockUsers(Model):
         self.table = Locks()
         self.waiting: list[Waiting] = []
         self.grants: list[Grant] = []
-        self.groups: list[Told] = []
+        self.groups: list[EventGroup] = []
         self.ended = 's1'
         for _ in range(3):
             self.open_session()
@@ -65,7 +65,7 @@ class LockUsers(Model):
             'open': (3, self.one_more), 'end': (3, self.end_session), 'acquire': (30, self.acquire),
             'release': (18, self.release), 'force': (3, self.force), 'view': (6, self.view),
             'token': (4, self.check_token), 'list': (3, self.list_locks), 'session': (4, self.view_session),
-            'again': (4, self.ask_again), 'repeat': (4, self.repeat), 'lapse': (0.3, self.lapse)}
+            'again': (4, self.ask_again), 'repeat': (4, self.repeat), 'lapse': (0.3, self.expire)}
 
     def finish(self) -> None:
         """Ends all sessions, and with them all waits, and then causes one last event."""
@@ -80,7 +80,7 @@ class LockUsers(Model):
     def watched(self) -> str:
         return f'locks={quote(self.root, safe="")}'
 
-    def told(self) -> list[Told]:
+    def expected_events(self) -> list[EventGroup]:
         return [group for group in self.groups if group[1]]
 
     def events(self, change: str, names: list[tuple[str, Hold]], **more: str) -> list[Event]:
@@ -141,7 +141,7 @@ class LockUsers(Model):
             same((200, token, ask.session), said(answer), GRANTED)
         elif self.table.is_free(ask):
             self.be_granted(ask, self.send_keyed(request, ask))
-        elif wait in (LONG, '10ms') and self.table.never_ends(ask):
+        elif wait in (LONG, '10ms') and self.table.would_deadlock(ask):
             self.check_deadlock(ask, self.send_keyed(request, ask))
         elif wait == LONG:
             self.wait_in_queue(ask, request)
@@ -154,7 +154,7 @@ class LockUsers(Model):
         """Sends some requests with an idempotency key, so that they can be retried later."""
         if self.chance.random() < 0.4:
             request = request.under(self.client.fresh_key())
-        answer = self.judged(self.client.send(request))
+        answer = self.checked(self.client.send(request))
         if 'Idempotency-Key' in request.headers and answer.status == 201:
             session = str(answer.json['session'])
             self.grants = [*self.grants[-10:], Grant(request, replace(ask, session=session),
@@ -229,7 +229,7 @@ class LockUsers(Model):
         old = self.chance.choice(self.waiting)
         positions = {self.table.lock(want.name).queue.index(old.ask) + 1 for want in old.ask.wants}
         waiter = Waiter(self.client, self.request(old.ask, LONG))
-        answer = self.judged(old.waiter.answer(AGAIN))
+        answer = self.checked(old.waiter.answer(AGAIN))
         self.refusal(answer, 409, 'lock-held', AGAIN)
         expect(answer.json['position'] in positions, f'position in {positions}', answer, AGAIN)
         old.waiter, old.maker = waiter, None
@@ -239,7 +239,7 @@ class LockUsers(Model):
         if not self.grants:
             return
         grant = self.chance.choice(self.grants)
-        answer = self.judged(self.client.send(grant.request))
+        answer = self.checked(self.client.send(grant.request))
         live = self.table.has_all(grant.ask) == grant.token
         if live or answer.status < 400:
             same((201, grant.token, grant.ask.session) if live else 'a problem', said(answer), STILL_SO)
@@ -262,7 +262,7 @@ class LockUsers(Model):
 
     def answer_of(self, ask: Ask) -> Answer:
         waiting = next(each for each in self.waiting if each.ask == ask)
-        return self.judged(waiting.waiter.answer(NEXT))
+        return self.checked(waiting.waiter.answer(NEXT))
 
     def release(self) -> None:
         name = self.chance.choice(self.names)
@@ -281,7 +281,7 @@ class LockUsers(Model):
         if hold:
             revision = self.changed(answer, RELEASED)
             same(True, answer.json.get('released'), RELEASED)
-            gone = self.table.let_go(name, session, 'released')
+            gone = self.table.release(name, session, 'released')
             self.freed(revision, self.events('released', [(name, gone)]))
         elif waiting:
             revision = self.changed(answer, LEFT)
@@ -308,7 +308,7 @@ class LockUsers(Model):
         one = self.chance.choice(lock.holds) if self.chance.random() < 0.5 else None
         target += '&reason=hangs%20%C3%A9&author=ada' + (f'&session={one.session}' if one else '')
         revision = self.changed(self.send('DELETE', target), FORCED)
-        gone = [(name, self.table.let_go(name, hold.session, 'forced'))
+        gone = [(name, self.table.release(name, hold.session, 'forced'))
                 for hold in list(lock.holds) if one in (None, hold)]
         self.freed(revision, self.events('broken', gone, author='ada', comment='hangs é'))
 
@@ -339,7 +339,7 @@ class LockUsers(Model):
             waiting = self.table.lock(name).waits(session)
             if waiting:
                 self.end_wait(waiting)
-        gone = self.table.let_go_of_all(session, 'ended')
+        gone = self.table.release_all(session, 'ended')
         self.ended = session
         self.freed(None, self.events('released', gone))
 
@@ -351,9 +351,9 @@ class LockUsers(Model):
             codes.add('stale-token')  # Its member may have died, and then this is the response to a retry.
         self.stop_waiting(ask, codes, ENDED)
         if maker:
-            self.refusal(self.judged(self.client.send(maker)), 409, 'stale-token', NEVER_HEARD)
+            self.refusal(self.checked(self.client.send(maker)), 409, 'stale-token', NEVER_HEARD)
 
-    def lapse(self) -> None:
+    def expire(self) -> None:
         """Keeps a session alive for a while, and lets it expire while another session waits for its lock."""
         if self.client.disturbed:
             return  # A response may arrive too late to show what happened; leases.py covers that.
@@ -380,8 +380,8 @@ class LockUsers(Model):
         lasted = time.monotonic() - kept
         same(201, answer.status, 'A client dies with a lock: the next waiter gets it with a higher token')
         least_s = 1 + delay_s % 60
-        expect(lasted >= least_s, f'{least_s} s or more', f'{lasted:.3f} s', DELAY if delay_s else LAPSES)
-        [(_, hold)] = self.table.let_go_of_all(session, 'expired')
+        expect(lasted >= least_s, f'{least_s} s or more', f'{lasted:.3f} s', DELAY if delay_s else EXPIRES)
+        [(_, hold)] = self.table.release_all(session, 'expired')
         expired = self.events('expired', [(name, hold)])
         self.ended = session
         if delay_s:
@@ -395,7 +395,7 @@ class LockUsers(Model):
         self.groups.append((self.newest, expired + self.acquired([heir])))
         self.check_lock(name)
         revision = self.changed(self.send('DELETE', f'{lock}?session={heir.session}'), RELEASED)
-        gone = self.table.let_go(name, heir.session, 'released')
+        gone = self.table.release(name, heir.session, 'released')
         self.freed(revision, self.events('released', [(name, gone)]))
 
     def end_delay(self, lock: str, mine: bytes) -> None:

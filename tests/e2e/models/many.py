@@ -6,10 +6,10 @@ from typing import Any
 from e2e.models.client import Client, Request, path, same
 from e2e.models.ephemeral import EphemeralKeys
 from e2e.models.keys import GUARD, Done
-from e2e.models.past import PastKeys
+from e2e.models.past import KeyHistory
 from e2e.models.store import check_item
 from e2e.models.values import (BYTES, JSON, TEXT, Value, Written, compact, draw_json, draw_text, exact,
-                               has_twins, member, render)
+                               has_duplicates, member, render)
 
 ROLLBACK = ('Value and content type come back as a new version; keys that were deleted are put again, '
             'keys that were created since are deleted, what is as it was is not touched.')
@@ -21,7 +21,7 @@ REUSED = 'under that key get it again, another request gets 422 `idempotency-key
 BODY_LEVELS_MAX = 32
 
 
-class ManyKeys(EphemeralKeys, PastKeys):
+class ManyKeys(EphemeralKeys, KeyHistory):
     def __init__(self, client: Client, seed: int, root: str) -> None:
         super().__init__(client, seed, root)
         self.operations |= {'rollback': (5, self.roll_back), 'transaction': (16, self.transaction),
@@ -97,7 +97,7 @@ class ManyKeys(EphemeralKeys, PastKeys):
             return {'key': key, 'revision': now.revision if now else 0, 'version': version}, right
         data = now.value.data
         deep = data.startswith(b'[' * BODY_LEVELS_MAX)
-        if now.value.is_json and len(data) < 300 and not deep and not has_twins(exact(data)):
+        if now.value.is_json and len(data) < 300 and not deep and not has_duplicates(exact(data)):
             return {'key': key, 'value': Written(compact(data).decode()), 'exists': there,
                     'content_type': now.value.content_type}, there
         return {'key': key, 'value': 'never this'}, False
@@ -165,7 +165,7 @@ class ManyKeys(EphemeralKeys, PastKeys):
                 # Watchers and the history see only one change of the key.
                 self.store.past[key].pop()
             change = self.store.put(key, new, step['stored'], by, step['put'].get('session', ''),
-                                    anew=key in deleted)
+                                    recreated=key in deleted)
             same({'put': {'key': key, 'revision': new, 'version': change.version}}, got, TRANSACTION)
         else:
             key = step['delete']['key']

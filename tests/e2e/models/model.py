@@ -12,7 +12,7 @@ LINEARIZABLE = 'A read sees every write that was answered before it began'
 
 Event = dict[str, Any]
 # This holds the events of one command, and its revision if a response reported it.
-Told = tuple[int | None, list[Event]]
+EventGroup = tuple[int | None, list[Event]]
 
 
 class Model:
@@ -35,7 +35,7 @@ class Model:
     def finish(self) -> None:
         """Checks the whole state once more."""
 
-    def told(self) -> list[Told]:
+    def expected_events(self) -> list[EventGroup]:
         """Returns the events that a watcher of all names under the root must see, in order."""
         return []
 
@@ -49,9 +49,9 @@ class Model:
 
     def send(self, method: str, target: str, headers: dict[str, str] | None = None,
              body: bytes | None = None, wait_s: float = 0) -> Answer:
-        return self.judged(self.client.send(Request(method, target, headers or {}, body, wait_s)))
+        return self.checked(self.client.send(Request(method, target, headers or {}, body, wait_s)))
 
-    def judged(self, answer: Answer) -> Answer:
+    def checked(self, answer: Answer) -> Answer:
         if answer.status >= 400 and answer.body:
             wanted = {'status': answer.status, 'type': f'urn:gavel:problem:{answer.code}'}
             same(wanted, {name: answer.json.get(name) for name in wanted}, ERRORS)

@@ -12,7 +12,7 @@ KEPT = 'The answer is exact, or it is 410 `compacted` with `oldest_revision`, fr
 VALUES_KEPT = 100  # The limit applies to each key.
 
 
-class PastKeys(Keys):
+class KeyHistory(Keys):
     def __init__(self, client: Client, seed: int, root: str) -> None:
         super().__init__(client, seed, root)
         self.operations |= {'history': (6, self.history), 'difference': (6, self.difference),

@@ -48,7 +48,7 @@ class Lock:
     def waits(self, session: str) -> Ask | None:
         return next((ask for ask in self.queue if ask.session == session), None)
 
-    def has_room(self, want: Want) -> bool:
+    def has_capacity(self, want: Want) -> bool:
         if self.delayed:
             return False
         if not self.holds:
@@ -111,7 +111,7 @@ class Locks:
 
     def is_free(self, ask: Ask) -> bool:
         """Returns whether the acquire would be granted without waiting."""
-        return all(not self.lock(want.name).queue and self.lock(want.name).has_room(want)
+        return all(not self.lock(want.name).queue and self.lock(want.name).has_capacity(want)
                    for want in ask.wants)
 
     def is_waiting(self, ask: Ask) -> bool:
@@ -137,7 +137,7 @@ class Locks:
     def next_one(self) -> Ask | None:
         for lock in self.locks.values():
             if lock.queue and all(self.lock(want.name).queue[0] is lock.queue[0]
-                                  and self.lock(want.name).has_room(want)
+                                  and self.lock(want.name).has_capacity(want)
                                   for want in lock.queue[0].wants):
                 return lock.queue[0]
         return None
@@ -146,7 +146,7 @@ class Locks:
         for want in ask.wants:
             self.lock(want.name).queue.remove(ask)
 
-    def let_go(self, name: str, session: str, reason: str) -> Hold:
+    def release(self, name: str, session: str, reason: str) -> Hold:
         lock = self.lock(name)
         hold = lock.hold(session)
         assert hold is not None
@@ -154,14 +154,14 @@ class Locks:
         lock.last = (session, hold.token, reason)
         return hold
 
-    def let_go_of_all(self, session: str, reason: str) -> list[tuple[str, Hold]]:
+    def release_all(self, session: str, reason: str) -> list[tuple[str, Hold]]:
         """Applies the end of a session, and returns the holds that it releases."""
         for name in self.awaited(session):
             waiting = self.lock(name).waits(session)
             if waiting:
                 self.leave(waiting)
         self.sessions.pop(session, None)
-        return [(name, self.let_go(name, session, reason)) for name in self.held(session)]
+        return [(name, self.release(name, session, reason)) for name in self.held(session)]
 
     def ended_with_locks(self, sessions: Iterable[str]) -> list[str]:
         """Removes and returns the sessions that end now, because they hold and await no lock."""
@@ -172,7 +172,7 @@ class Locks:
             del self.sessions[session]
         return gone
 
-    def never_ends(self, ask: Ask) -> bool:
+    def would_deadlock(self, ask: Ask) -> bool:
         """Returns whether the acquire would deadlock, even if every session that is not waiting released all.
         """
         then = deepcopy(self)
@@ -183,7 +183,7 @@ class Locks:
             idle = [(name, hold.session) for name, lock in then.locks.items() for hold in lock.holds
                     if not then.awaited(hold.session)]
             for name, session in idle:
-                then.let_go(name, session, 'released')
+                then.release(name, session, 'released')
             if not then.serve(0) and not idle:
                 return True
         return False

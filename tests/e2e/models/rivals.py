@@ -6,8 +6,8 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from urllib.parse import quote
 
-from e2e.models.client import (MISFITS, Answer, Client, Difference, Request, Unsettled, expect, misfit, path,
-                               same)
+from e2e.models.client import (PARSE_ERRORS, Answer, Client, Difference, Request, UnknownOutcome, expect,
+                               malformed, path, same)
 from e2e.models.model import HEADER, Event
 from e2e.models.values import render
 from e2e.models.watches import Watcher
@@ -43,7 +43,7 @@ class Held:
 
 
 @dataclass(frozen=True)
-class Past:
+class Change:
     """Records one change of a key or of the lock, as a watcher saw it."""
 
     revision: int
@@ -51,7 +51,7 @@ class Past:
 
 
 @dataclass
-class Rivals:
+class Contention:
     """Runs the clients. Their lock has one holder, or two that share it."""
 
     client: Client
@@ -73,7 +73,7 @@ class Rivals:
             watcher.stop()
         # The checks below describe their own failures, so the last requests would not help.
         self.client.journal.clear()
-        pasts = {name: past_of(name, watcher.groups) for name in [*self.keys(), self.lock()]}
+        pasts = {name: history_of(name, watcher.groups) for name in [*self.keys(), self.lock()]}
         check_writes(self.acts, {key: pasts[key] for key in self.keys()})
         check_order(self.acts, pasts)
         if 'header' not in self.without:
@@ -86,10 +86,10 @@ class Rivals:
         def run(number: int) -> None:
             try:
                 self.run(number, steps)
-            except (Difference, Unsettled) as trouble:
+            except (Difference, UnknownOutcome) as trouble:
                 troubles.append(trouble)
-            except MISFITS as trouble:
-                troubles.append(misfit(trouble))
+            except PARSE_ERRORS as trouble:
+                troubles.append(malformed(trouble))
 
         threads = [threading.Thread(target=run, args=(number,), daemon=True) for number in range(CLIENTS)]
         for thread in threads:
@@ -188,14 +188,14 @@ class Rivals:
                  lambda answer: sum(int(holder['token']) for holder in answer.json['holders']))
 
 
-def past_of(name: str, groups: list[tuple[int, list[Event]]]) -> list[Past]:
+def history_of(name: str, groups: list[tuple[int, list[Event]]]) -> list[Change]:
     """Returns the changes of one name. If one command releases and grants a lock, the grant counts."""
     past = []
     for revision, events in groups:
         mine = [event for event in events if name in (event.get('key'), event.get('lock'))]
         if mine:
             there = [event for event in mine if event['event'] == 'put' or event.get('change') == 'acquired']
-            past.append(Past(revision, str(there[0].get('value', 'held')) if there else '-'))
+            past.append(Change(revision, str(there[0].get('value', 'held')) if there else '-'))
     return past
 
 
@@ -203,13 +203,13 @@ def tag(answer: Answer) -> int:
     return int(answer.headers.get('etag', '"0"').strip('"'))
 
 
-def check_writes(acts: list[Act], pasts: dict[str, list[Past]]) -> None:
+def check_writes(acts: list[Act], pasts: dict[str, list[Change]]) -> None:
     for key, past in pasts.items():
         wrote = sorted((act.revision, act.wrote) for act in acts if act.key == key and act.wrote)
         same(wrote, [(change.revision, change.value) for change in past], ONCE)
 
 
-def check_order(acts: list[Act], pasts: dict[str, list[Past]]) -> None:
+def check_order(acts: list[Act], pasts: dict[str, list[Change]]) -> None:
     """Gives each operation its earliest possible place. If one has none, the history is not linearizable."""
     placed: list[tuple[float, int, Act]] = []  # Each item holds the end time and the place of an operation.
     for act in sorted(acts, key=lambda act: act.began):
@@ -224,7 +224,7 @@ def check_order(acts: list[Act], pasts: dict[str, list[Past]]) -> None:
         placed.append((act.ended, min(places), act))
 
 
-def check_headers(acts: list[Act], pasts: dict[str, list[Past]]) -> None:
+def check_headers(acts: list[Act], pasts: dict[str, list[Change]]) -> None:
     """A watch that starts after the revision of a read misses nothing."""
     for act in acts:
         if act.header:
@@ -233,7 +233,7 @@ def check_headers(acts: list[Act], pasts: dict[str, list[Past]]) -> None:
                    act.said, HEADER)
 
 
-def spans(act: Act, past: list[Past]) -> list[tuple[int, int]]:
+def spans(act: Act, past: list[Change]) -> list[tuple[int, int]]:
     """Returns the ranges of revisions in which the key was as the operation saw it."""
     ends = [change.revision for change in past[1:]] + [FOREVER]
     there = [(change.revision, end, change.value) for change, end in zip(past, ends)]

@@ -48,8 +48,8 @@ class Store:
         return ([key] if self.now(key) else []) + below
 
     def put(self, key: str, revision: int, value: Value, by: tuple[str, str] = ('', ''),
-            session: str = '', anew: bool = False) -> Change:
-        old = None if anew else self.now(key)
+            session: str = '', recreated: bool = False) -> Change:
+        old = None if recreated else self.now(key)
         change = Change(revision, old.version + 1 if old else 1, old.created if old else revision,
                         value, *by, session)
         self.past.setdefault(key, []).append(change)

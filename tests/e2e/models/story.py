@@ -6,18 +6,18 @@ import time
 from dataclasses import dataclass
 from urllib.parse import quote
 
-from e2e.models.client import MISFITS, SHOWN, Client, Difference, misfit
+from e2e.models.client import PARSE_ERRORS, SHOWN, Client, Difference, malformed
 from e2e.models.leases import Leases
-from e2e.models.lies import Lie
+from e2e.models.lies import WrongResponse
 from e2e.models.locks import LockUsers
 from e2e.models.many import ManyKeys
 from e2e.models.model import Model
-from e2e.models.rivals import Rivals
+from e2e.models.rivals import Contention
 from e2e.models.watches import Watcher, compare
 
 MODELS: dict[str, type[Model]] = {'keys': ManyKeys, 'locks': LockUsers}
 SHOWN_OF_SMALLEST = 40
-TRIES_OF_RIVALS = 5  # What concurrent clients see depends on their timing.
+CONTENTION_TRIES = 5  # What concurrent clients see depends on their timing.
 REPEATED = re.compile(r'(%..%..|.)\1{60,}')  # This matches names and reasons of the maximum length.
 ROUNDS = itertools.count(1)
 
@@ -33,7 +33,7 @@ class Round:
 
 
 @dataclass(frozen=True)
-class Story:
+class Mismatch:
     """Describes how a round differed from its model."""
 
     of: Round
@@ -48,17 +48,17 @@ class Story:
 
 
 def play(ports: list[int], of: Round, disturbed: bool = False, shown: int = SHOWN,
-         lie: Lie | None = None) -> Story | None:
+         wrong: WrongResponse | None = None) -> Mismatch | None:
     """Plays a round. Returns None if every response matched the model."""
     client = Client(ports, of.seed, disturbed, shown)
-    if lie:
-        client.altered = lie.answer
+    if wrong:
+        client.altered = wrong.answer
     root = f'{of.kind}{of.seed}-{next(ROUNDS)}/'
     played = 0
     watchers: list[Watcher] = []
     try:
         if of.kind == 'rivals':
-            Rivals(client, root, 1 + of.seed % 2, of.without).play(len(of.steps))
+            Contention(client, root, 1 + of.seed % 2, of.without).play(len(of.steps))
             return None
         if of.kind == 'leases':
             Leases(client, of.seed, root).play(len(of.steps))
@@ -76,34 +76,35 @@ def play(ports: list[int], of: Round, disturbed: bool = False, shown: int = SHOW
         model.finish()
         for watcher in watchers:
             watcher.finish(model.newest)
-        if lie:
-            watchers[0].groups = lie.watched(watchers[0].groups)
-        compare(model.told(), watchers[0], watchers[1:])
+        if wrong:
+            watchers[0].groups = wrong.watched(watchers[0].groups)
+        compare(model.expected_events(), watchers[0], watchers[1:])
     except Difference as trouble:
         difference = trouble
-    except MISFITS as trouble:
-        difference = misfit(trouble)
+    except PARSE_ERRORS as trouble:
+        difference = malformed(trouble)
     else:
         return None
     finally:
         for watcher in watchers:
             watcher.stop()
-    return Story(Round(of.kind, of.seed, of.steps[:played], of.without), difference, [*client.journal])
+    return Mismatch(Round(of.kind, of.seed, of.steps[:played], of.without), difference, [*client.journal])
 
 
-def smallest(ports: list[int], story: Story, until: float, lie: Lie | None = None) -> Story | None:
+def shrink(ports: list[int], mismatch: Mismatch, until: float,
+           wrong: WrongResponse | None = None) -> Mismatch | None:
     """Omits as many steps as possible. Returns None if the difference does not recur on healthy members."""
 
-    def again(steps: tuple[int, ...]) -> Story | None:
-        of = Round(story.of.kind, story.of.seed, steps, story.of.without)
-        for _ in range(TRIES_OF_RIVALS if of.kind == 'rivals' else 1):
-            told = play(ports, of, shown=SHOWN_OF_SMALLEST, lie=lie)
-            if told and told.difference.sentence == story.difference.sentence:
+    def again(steps: tuple[int, ...]) -> Mismatch | None:
+        of = Round(mismatch.of.kind, mismatch.of.seed, steps, mismatch.of.without)
+        for _ in range(CONTENTION_TRIES if of.kind == 'rivals' else 1):
+            told = play(ports, of, shown=SHOWN_OF_SMALLEST, wrong=wrong)
+            if told and told.difference.sentence == mismatch.difference.sentence:
                 return told
         return None
 
-    best = again(story.of.steps)
-    size = len(story.of.steps) // 2
+    best = again(mismatch.of.steps)
+    size = len(mismatch.of.steps) // 2
     while best and size:
         steps = best.of.steps
         for begin in range(0, len(steps), size):

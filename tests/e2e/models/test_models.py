@@ -7,14 +7,14 @@ import time
 
 import pytest
 
-from e2e.models.client import Unsettled
-from e2e.models.lies import lies
+from e2e.models.client import UnknownOutcome
+from e2e.models.lies import wrong_responses
 from e2e.models.nemesis import Nemesis
-from e2e.models.story import Story, draw_round, play, smallest
+from e2e.models.story import Mismatch, draw_round, play, shrink
 from support.cluster import Cluster
 
 CLIENTS = ['keys', 'locks', 'keys', 'locks', 'rivals', 'leases']
-ROUNDS_OF_A_LIE = 50
+ROUNDS_PER_WRONG_RESPONSE = 50
 CALM = 0.4  # This share of the operations runs without faults.
 SHRINKING_S = 20
 
@@ -30,7 +30,7 @@ class Campaign:
         self.ports = ports_of(cluster)
         self.nemesis = Nemesis(cluster, random.Random(f'{seed} trouble'))
         self.seed = seed
-        self.story: Story | None = None
+        self.mismatch: Mismatch | None = None
         self.failures: list[BaseException] = []
         self.unsettled = 0
         self.lock = threading.Lock()
@@ -41,20 +41,20 @@ class Campaign:
         def client(number: int) -> None:
             nonlocal left
             chance = random.Random(f'{self.seed} {disturbed} {number}')
-            while left > 0 and not self.story and not self.failures:
+            while left > 0 and not self.mismatch and not self.failures:
                 of = draw_round(chance, CLIENTS[number], ())
                 with self.lock:
                     left -= len(of.steps)
                 try:
-                    story = play(self.ports, of, disturbed)
-                except Unsettled:
+                    mismatch = play(self.ports, of, disturbed)
+                except UnknownOutcome:
                     self.unsettled += 1
                     continue
                 except BaseException as failure:
                     self.failures.append(failure)
                     raise
                 with self.lock:
-                    self.story = self.story or story
+                    self.mismatch = self.mismatch or mismatch
 
         threads = [threading.Thread(target=client, args=(number,), daemon=True)
                    for number in range(len(CLIENTS))]
@@ -78,25 +78,25 @@ def test_members_respond_as_the_models_predict(run):
         for disturbed, share in (False, CALM), (True, 1 - CALM):
             campaign.run(int(operations * share), disturbed)
             assert not campaign.failures
-            if campaign.story:
-                shorter = smallest(campaign.ports, campaign.story, time.monotonic() + SHRINKING_S)
+            if campaign.mismatch:
+                shorter = shrink(campaign.ports, campaign.mismatch, time.monotonic() + SHRINKING_S)
                 pytest.fail(f'A difference {"with" if disturbed else "without"} faults:\n'
-                            f'{shorter or campaign.story}', pytrace=False)
+                            f'{shorter or campaign.mismatch}', pytrace=False)
         print(f'{dict(campaign.nemesis.counts)}; {campaign.unsettled} rounds were undecided')
 
 
 def is_noticed(ports: list[int], which: int) -> bool:
     """A round with the wrong response must differ from the model, and not as the unchanged round does."""
-    for number in range(ROUNDS_OF_A_LIE):
-        lie = lies()[which]
-        of = draw_round(random.Random(f'1 {which} {number}'), lie.kind, (), 40)
-        story = play(ports, of, lie=lie)
-        if not lie.told:
+    for number in range(ROUNDS_PER_WRONG_RESPONSE):
+        wrong = wrong_responses()[which]
+        of = draw_round(random.Random(f'1 {which} {number}'), wrong.kind, (), 40)
+        mismatch = play(ports, of, wrong=wrong)
+        if not wrong.injected:
             continue
-        if not story:
+        if not mismatch:
             return False
         honest = play(ports, of)
-        if not honest or honest.difference.sentence != story.difference.sentence:
+        if not honest or honest.difference.sentence != mismatch.difference.sentence:
             return True
     return False
 
@@ -105,4 +105,5 @@ def test_the_models_notice_each_kind_of_wrong_response(run):
     with Cluster(run) as cluster:
         cluster.start()
         ports = ports_of(cluster)
-        assert [lie.name for which, lie in enumerate(lies()) if not is_noticed(ports, which)] == []
+        assert [wrong.name for which, wrong in enumerate(wrong_responses())
+                if not is_noticed(ports, which)] == []

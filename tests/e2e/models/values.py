@@ -48,12 +48,12 @@ def exact(text: bytes) -> Any:
                       object_pairs_hook=lambda pairs: ('object', pairs))
 
 
-def has_twins(parsed: Any) -> bool:
+def has_duplicates(parsed: Any) -> bool:
     """Returns whether any object in a result of exact() has a duplicate member."""
     if isinstance(parsed, tuple):
         names = [name for name, _ in parsed[1]]
-        return len(set(names)) < len(names) or any(has_twins(value) for _, value in parsed[1])
-    return isinstance(parsed, list) and any(map(has_twins, parsed))
+        return len(set(names)) < len(names) or any(has_duplicates(value) for _, value in parsed[1])
+    return isinstance(parsed, list) and any(map(has_duplicates, parsed))
 
 
 def member(parsed: Any, name: str) -> Any:

@@ -6,9 +6,9 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
-from e2e.models.client import (ANSWER_MAX_S, MISFITS, PATIENCE_S, Connection, Difference, Request, expect,
-                               misfit, same)
-from e2e.models.model import Event, Told
+from e2e.models.client import (ANSWER_MAX_S, PARSE_ERRORS, PATIENCE_S, Connection, Difference, Request,
+                               expect, malformed, same)
+from e2e.models.model import Event, EventGroup
 from e2e.models.values import exact, member
 
 ONCE = 'Each change comes once, in order, each revision whole.'
@@ -46,8 +46,8 @@ class Watcher:
                     time.sleep(0.05)
         except Difference as trouble:
             self.trouble = trouble
-        except MISFITS as trouble:
-            self.trouble = misfit(trouble)
+        except PARSE_ERRORS as trouble:
+            self.trouble = malformed(trouble)
 
     def seen(self) -> int:
         return int(self.position.split('.')[0] or 0)
@@ -179,7 +179,7 @@ def in_order(events: list[Event]) -> list[str]:
     return sorted(repr(sorted(event.items())) for event in events)
 
 
-def compare(expected: list[Told], whole: Watcher, later: list[Watcher]) -> None:
+def compare(expected: list[EventGroup], whole: Watcher, later: list[Watcher]) -> None:
     """Compares what the watchers saw with the expected events.
 
     The first watcher saw everything, so it supplies the revisions that no response reported. The others

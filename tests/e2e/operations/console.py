@@ -14,7 +14,7 @@ DOCS = ROOT / 'docs'
 
 
 @dataclass
-class Said:
+class Result:
     code: int
     out: str
     err: str
@@ -27,11 +27,11 @@ def gavel_at(cluster: Cluster, ports: Sequence[int] = ()) -> list[str]:
     return [str(cluster.run.programs / 'gavel'), *(f'--endpoint=127.0.0.1:{port}' for port in ports)]
 
 
-def gavel(cluster: Cluster, *words: str, ports: Sequence[int] = (), **environment: str) -> Said:
+def gavel(cluster: Cluster, *words: str, ports: Sequence[int] = (), **environment: str) -> Result:
     began = time.monotonic()
     ran = subprocess.run([*gavel_at(cluster, ports), *words], capture_output=True, text=True, timeout=90,
                          stdin=subprocess.DEVNULL, env={**os.environ, **environment})
-    return Said(ran.returncode, ran.stdout, ran.stderr, time.monotonic() - began)
+    return Result(ran.returncode, ran.stdout, ran.stderr, time.monotonic() - began)
 
 
 @contextlib.contextmanager

@@ -11,16 +11,16 @@ from support.cluster import Cluster
 from support.run import Run
 
 
-def shelf_of(cluster: Cluster, *names: str) -> Path:
-    shelf = cluster.folder / 'shelf'
-    shelf.mkdir()
+def backup_folder(cluster: Cluster, *names: str) -> Path:
+    folder = cluster.folder / 'shelf'
+    folder.mkdir()
     for name in names:
-        (shelf / name).touch()
-    return shelf
+        (folder / name).touch()
+    return folder
 
 
-def names_in(shelf: Path) -> set[str]:
-    return {each.name for each in shelf.iterdir()}
+def names_in(folder: Path) -> set[str]:
+    return {each.name for each in folder.iterdir()}
 
 
 def test_only_a_complete_backup_replaces_the_oldest_ones(run: Run) -> None:
@@ -28,15 +28,15 @@ def test_only_a_complete_backup_replaces_the_oldest_ones(run: Run) -> None:
     future = 'gavel-29990101T000000Z.backup'
     foreign = {'gavel.backup', f'{oldest}.gz', 'gavel-20201301T000000Z.backup'}
     with Cluster(run, 1) as cluster:
-        shelf = shelf_of(cluster, oldest, old, future, *foreign)
-        assert gavel(cluster, 'backup', str(shelf), '--keep=1').code == 125
-        assert names_in(shelf) == {oldest, old, future, *foreign}
+        folder = backup_folder(cluster, oldest, old, future, *foreign)
+        assert gavel(cluster, 'backup', str(folder), '--keep=1').code == 125
+        assert names_in(folder) == {oldest, old, future, *foreign}
         cluster.start()
-        assert 'requires a directory' in gavel(cluster, 'backup', str(shelf / 'none'), '--keep=1').err
+        assert 'requires a directory' in gavel(cluster, 'backup', str(folder / 'none'), '--keep=1').err
 
         for keep, left in ((2, {old, future}), (1, {future})):
-            fresh = json.loads(gavel(cluster, '-o', 'json', 'backup', str(shelf), f'--keep={keep}').out)
-            assert names_in(shelf) == {Path(fresh['file']).name, *left, *foreign}
+            fresh = json.loads(gavel(cluster, '-o', 'json', 'backup', str(folder), f'--keep={keep}').out)
+            assert names_in(folder) == {Path(fresh['file']).name, *left, *foreign}
         await_that('the member tells of it',
                    lambda: cluster.members[0].metric('gavel_last_backup_timestamp_seconds'))
 
@@ -44,8 +44,8 @@ def test_only_a_complete_backup_replaces_the_oldest_ones(run: Run) -> None:
 def test_a_restarted_schedule_waits_for_its_next_time(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         cluster.start()
-        shelf = shelf_of(cluster, 'gavel-20200101T000000Z.backup')
-        hourly = [*gavel_at(cluster), 'backup', str(shelf), '--keep=5', '--every=1h']
+        folder = backup_folder(cluster, 'gavel-20200101T000000Z.backup')
+        hourly = [*gavel_at(cluster), 'backup', str(folder), '--keep=5', '--every=1h']
         with running(hourly, cluster.folder / 'first.log'):
             await_that('it takes one', lambda: 'digest' in (cluster.folder / 'first.log').read_text())
         with running(hourly, cluster.folder / 'second.log') as second:
@@ -59,8 +59,8 @@ def test_a_restarted_schedule_waits_for_its_next_time(run: Run) -> None:
 @pytest.mark.smoke
 def test_a_scheduled_backup_outlasts_an_outage_and_restores_the_cluster(run: Run) -> None:
     with Cluster(run) as cluster:
-        shelf, log = shelf_of(cluster), cluster.folder / 'schedule.log'
-        with running([*gavel_at(cluster), 'backup', str(shelf), '--keep=2', '--every=1s'], log):
+        folder, log = backup_folder(cluster), cluster.folder / 'schedule.log'
+        with running([*gavel_at(cluster), 'backup', str(folder), '--keep=2', '--every=1s'], log):
             await_that('one fails', lambda: 'refused' in log.read_text())
             cluster.start()
             for number in range(100):
@@ -69,7 +69,7 @@ def test_a_scheduled_backup_outlasts_an_outage_and_restores_the_cluster(run: Run
             await_that('three more are taken', lambda: log.read_text().count('digest') >= taken + 3)
         for member in cluster.members:
             member.kill()
-        backups = sorted(shelf.glob('gavel-*.backup'))
+        backups = sorted(folder.glob('gavel-*.backup'))
         # The schedule may have been stopped between a backup and the removal of the oldest.
         assert 2 <= len(backups) <= 3
 
@@ -84,7 +84,7 @@ def test_a_scheduled_backup_outlasts_an_outage_and_restores_the_cluster(run: Run
         cluster.add()
         cluster.start()
         assert gavel(cluster, 'wait', 'cluster', '--voters=3', '--timeout=60s').code == 0
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_a_lock_that_a_recovery_delays_reports_the_remaining_time(run: Run) -> None:

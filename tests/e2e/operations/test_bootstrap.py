@@ -52,7 +52,7 @@ def test_unused_single_members_can_bootstrap_a_cluster(run: Run) -> None:
         # This simulates a start that was interrupted after it had discarded its directory.
         (cluster.members[2].directory / 'log').rename(cluster.members[2].directory / '.discarded-log')
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
         assert sorted(os.listdir(cluster.members[2].directory)) == ['lock', 'log', 'state']
         cluster.stop()
         assert not any(is_dispensable(member) for member in cluster.members)
@@ -89,7 +89,7 @@ def test_an_initial_member_that_has_reached_no_peer_accepts_a_corrected_list(run
         right = first.options
         first.options = [right[0].replace(f':{third.peer_port}', ':9')]
         first.start()
-        assert first.comes_to('/livez')
+        assert first.await_ok('/livez')
         first.stop()
 
         # Without a list, it does not become a single-member cluster.
@@ -142,7 +142,7 @@ def test_a_member_with_the_initial_list_never_joins_a_single_member_cluster(run:
         def start_others(_: Member) -> None:
             first.start()
             outsider.start()
-            assert first.comes_to('/livez')
+            assert first.await_ok('/livez')
             await_that('it waits', lambda: 'it is a single-member cluster' in outsider.log())
 
         run_alone(second, start_others)
@@ -214,7 +214,7 @@ def test_with_one_list_initial_members_bootstrap_and_a_wiped_one_joins(run: Run)
         assert lost.status()['member_id'] == 4
         cluster.stop()
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_a_wiped_initial_member_joins_although_it_reached_no_host_at_its_start(run: Run) -> None:
@@ -228,13 +228,13 @@ def test_a_wiped_initial_member_joins_although_it_reached_no_host_at_its_start(r
         cluster.stop()
         shutil.rmtree(lost.directory)
         lost.start()
-        assert lost.comes_to('/livez')
+        assert lost.await_ok('/livez')
 
         for member in cluster.members[:2]:
             member.start()
         assert lost.wait() == 1 and 'will join the cluster at its next start' in lost.log()
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_check_config_validates_options_while_the_member_is_running(run: Run) -> None:
@@ -255,7 +255,7 @@ def test_check_config_validates_options_while_the_member_is_running(run: Run) ->
         code, said = check(member, '--name=n2')
         assert code == 78 and "created with --name 'n1'" in said, said
         assert member.status()['boot'] == boot
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
         member.stop()
         (member.directory / 'log/lock.mdb').unlink()

@@ -161,11 +161,11 @@ def test_the_peer_port_identifies_itself_to_a_client(run: Run) -> None:
 
 def test_a_member_that_waits_to_join_uses_its_log_format(run: Run) -> None:
     with Cluster(run, 1) as cluster:
-        newcomer = cluster.add()
-        newcomer.log_format = 'json'
-        newcomer.start()
-        await_that('it says so', lambda: newcomer.log().endswith('\n'))
-        line = json.loads(newcomer.log().splitlines()[0])
+        joiner = cluster.add()
+        joiner.log_format = 'json'
+        joiner.start()
+        await_that('it says so', lambda: joiner.log().endswith('\n'))
+        line = json.loads(joiner.log().splitlines()[0])
         assert line['event'] == 'startup-notice' and line['detail'].startswith('waiting to join through')
 
 

@@ -23,12 +23,12 @@ def gavel(member: Member, *words: str, port: int = 0) -> list[str]:
     return [str(member.gaveld.with_name('gavel')), f'--endpoint=127.0.0.1:{port or member.port}', *words]
 
 
-def said(member: Member, *words: str) -> tuple[int, str]:
+def call(member: Member, *words: str) -> tuple[int, str]:
     ran = subprocess.run(gavel(member, *words), capture_output=True, text=True, timeout=60)
     return ran.returncode, ran.stdout + ran.stderr
 
 
-def turn_lock(member: Member) -> Any:
+def restart_lock(member: Member) -> Any:
     return member.ask('GET', '/v1/locks/gavel/restart').json()
 
 
@@ -70,18 +70,18 @@ def test_a_held_lock_delays_restarts_and_a_signal_ends_the_wait(run: Run) -> Non
         first, second, _ = cluster.members
         token = first.ask('PUT', '/v1/locks/gavel/restart?ttl=10m').json()['token']
         with Restart(first) as cancelled, Restart(second) as patient:
-            await_that('both wait', lambda: turn_lock(first)['queue_length'] == 2)
-            assert 'n2: its restart is waiting for session s' in said(first, 'doctor')[1]
+            await_that('both wait', lambda: restart_lock(first)['queue_length'] == 2)
+            assert 'n2: its restart is waiting for session s' in call(first, 'doctor')[1]
             cancelled.process.terminate()
-            assert cancelled.code() == 128 + signal.SIGTERM and turn_lock(first)['queue_length'] == 1
+            assert cancelled.code() == 128 + signal.SIGTERM and restart_lock(first)['queue_length'] == 1
             assert not patient.sign.exists()
 
             first.ask('DELETE', f'/v1/locks/gavel/restart?token={token}')
             patient.stop_member()
-            assert 'n2: the member is restarting' in said(first, 'doctor')[1]
+            assert 'n2: the member is restarting' in call(first, 'doctor')[1]
             second.start()
             assert patient.code() == 0 and not cancelled.sign.exists()
-        assert said(first, 'session', 'ls', '-o', 'value') == said(first, 'ls', '-o', 'value') == (0, '')
+        assert call(first, 'session', 'ls', '-o', 'value') == call(first, 'ls', '-o', 'value') == (0, '')
 
 
 def test_a_rollback_aborts_the_waiting_restarts(run: Run) -> None:
@@ -99,8 +99,8 @@ def test_a_rollback_aborts_the_waiting_restarts(run: Run) -> None:
                 first.start()
                 assert back.code() == 0
             assert waiting.code() == 1 and not waiting.sign.exists()
-        assert 'n2: the member was not restarted: n1: it was sent back' in said(first, 'doctor')[1]
-        assert not turn_lock(first)['held']
+        assert 'n2: the member was not restarted: n1: it was sent back' in call(first, 'doctor')[1]
+        assert not restart_lock(first)['held']
 
 
 def test_a_restart_that_loses_its_session_aborts_the_rolling_restart(run: Run) -> None:
@@ -113,7 +113,7 @@ def test_a_restart_that_loses_its_session_aborts_the_rolling_restart(run: Run) -
             with Restart(second) as waiting:
                 waiting.await_words('the restart lock is held by n1')
                 if remedy == 'removal':
-                    assert said(second, 'member', 'rm', 'n1')[0] == 0
+                    assert call(second, 'member', 'rm', 'n1')[0] == 0
                 else:
                     with Restart(first, '--rescue') as rescue:
                         rescue.stop_member()
@@ -132,7 +132,7 @@ def test_a_second_run_does_not_release_the_lock_of_one_whose_command_has_started
                 waiting.await_words('the restart lock is held by n1')
                 again = later.enter_context(Restart(first))
                 again.await_words('an earlier restart of this member is still in progress')
-                assert turn_lock(second)['holders'][0]['session_name'] == 'restart of n1'
+                assert restart_lock(second)['holders'][0]['session_name'] == 'restart of n1'
                 first.stop()
                 first.start()
                 assert begun.code() == 0
@@ -151,7 +151,7 @@ def test_only_the_latest_run_of_a_member_continues_and_it_detects_a_rollback(run
                     assert earlier.code() == 125
                     with Restart(second, '--going-back'):
                         assert later.code() == 1 and not later.sign.exists() and not earlier.sign.exists()
-            assert turn_lock(second)['holders'][0]['session_name'] == 'restart of n1'
+            assert restart_lock(second)['holders'][0]['session_name'] == 'restart of n1'
 
 
 def test_a_successful_run_deletes_the_record_of_one_that_failed_while_it_waited(run: Run) -> None:
@@ -187,7 +187,7 @@ def test_a_waiting_run_gives_up_when_its_own_member_is_rolled_back(run: Run) -> 
         first, second, _ = cluster.members
         token = second.ask('PUT', '/v1/locks/gavel/restart?ttl=10m').json()['token']
         with Restart(first) as waiting:
-            await_that('it waits', lambda: turn_lock(second)['queue_length'] == 1)
+            await_that('it waits', lambda: restart_lock(second)['queue_length'] == 1)
             first.stop()
             second.ask('DELETE', f'/v1/locks/gavel/restart?token={token}')
             with Restart(first, '--going-back') as back:
@@ -202,17 +202,17 @@ def test_a_rejected_rollback_aborts_the_waiting_runs(run: Run) -> None:
         first, second, _ = cluster.members
         second.ask('PUT', '/v1/locks/gavel/restart?ttl=10m')
         with Restart(first) as own, Restart(second) as slow:
-            await_that('both wait', lambda: turn_lock(second)['queue_length'] == 2)
+            await_that('both wait', lambda: restart_lock(second)['queue_length'] == 2)
             slow.process.send_signal(signal.SIGSTOP)
 
-            assert said(first, 'restart', '--going-back', '--check=false', '--', 'true')[0] == 1
+            assert call(first, 'restart', '--going-back', '--check=false', '--', 'true')[0] == 1
             assert own.code() == 1
 
             # None of the next three runs may delete the record of the rollback.
-            assert said(first, 'restart', '--check=false', '--', 'true')[0] == 1
+            assert call(first, 'restart', '--check=false', '--', 'true')[0] == 1
             with Restart(first) as broken_off:
                 broken_off.await_words('the restart lock is held by')
-                second.ask('DELETE', '/v1/sessions/' + turn_lock(second)['queue'][-1]['session'])
+                second.ask('DELETE', '/v1/sessions/' + restart_lock(second)['queue'][-1]['session'])
                 assert broken_off.code() == 125
             first.stop()
             with Restart(first, '--rescue') as rescue:
@@ -222,7 +222,7 @@ def test_a_rejected_rollback_aborts_the_waiting_runs(run: Run) -> None:
             slow.process.send_signal(signal.SIGCONT)
             assert slow.code() == 1 and not own.sign.exists() and not slow.sign.exists()
         first.kill()
-        assert 'cannot notify' in said(first, 'restart', '--going-back', '--', 'false')[1]
+        assert 'cannot notify' in call(first, 'restart', '--going-back', '--', 'false')[1]
 
 
 def test_no_voter_may_stop_or_be_removed_right_after_another_has_died(run: Run) -> None:
@@ -230,14 +230,14 @@ def test_no_voter_may_stop_or_be_removed_right_after_another_has_died(run: Run) 
         cluster.start()
         leader = cluster.leader()
         dead, needed = (each for each in cluster.members if each is not leader)
-        await_that('it may go', lambda: said(leader, 'member', 'rm', '--dry-run', needed.name)[0] == 0)
+        await_that('it may go', lambda: call(leader, 'member', 'rm', '--dry-run', needed.name)[0] == 0)
 
         dead.kill()
         cluster.write('meanwhile', through=leader)
 
         refusal = leader.ask('DELETE', f'/v1/members/{cluster.members.index(needed) + 1}')
         assert refusal.status == 409 and b'no-live-majority' in refusal.body, refusal
-        assert said(needed, 'member', 'can-stop')[0] == 1
+        assert call(needed, 'member', 'can-stop')[0] == 1
 
 
 def test_a_rescue_keeps_the_record_of_a_later_rollback(run: Run) -> None:
@@ -265,7 +265,7 @@ def test_a_rescue_leaves_the_restart_lock_to_a_later_run(run: Run) -> None:
             with Restart(first) as later:
                 await_that('the command runs', later.sign.exists)
                 (first.volume / 'go').touch()
-                assert rescue.code() == 0 and turn_lock(second)['held']
+                assert rescue.code() == 0 and restart_lock(second)['held']
 
 
 def test_a_member_that_returns_during_the_check_of_a_rescue_waits_for_the_restart_lock(run: Run) -> None:
@@ -298,7 +298,7 @@ def test_a_member_that_dies_while_its_rescue_waits_is_restarted_by_a_new_run(run
         with Restart(first, '--rescue') as rescue:
             await_that('the command runs', rescue.sign.exists)
             cluster.start()
-            assert rescue.code() == 0 and turn_lock(second)['queue_length'] == 0
+            assert rescue.code() == 0 and restart_lock(second)['queue_length'] == 0
 
 
 def test_a_start_during_the_check_is_not_mistaken_for_the_restart(run: Run) -> None:
@@ -337,7 +337,7 @@ def test_a_run_whose_output_has_no_reader_releases_the_restart_lock(run: Run) ->
         os.close(reader)
         with open(writer, 'wb') as unread:
             ran = subprocess.run(gavel(first, 'restart', '--', 'false'), stderr=unread, timeout=60)
-        assert ran.returncode == 1 and not turn_lock(first)['held']
+        assert ran.returncode == 1 and not restart_lock(first)['held']
 
 
 def test_a_command_that_times_out_or_is_killed_keeps_the_restart_lock(run: Run) -> None:
@@ -346,7 +346,7 @@ def test_a_command_that_times_out_or_is_killed_keeps_the_restart_lock(run: Run) 
             cluster.start()
             first = cluster.members[0]
             with Restart(first, '--ready-within=1s', then=command) as restart:
-                assert restart.code() == 124 and turn_lock(first)['held'], command
+                assert restart.code() == 124 and restart_lock(first)['held'], command
 
 
 def test_a_verification_that_cannot_be_run_keeps_the_restart_lock(run: Run) -> None:
@@ -360,7 +360,7 @@ def test_a_verification_that_cannot_be_run_keeps_the_restart_lock(run: Run) -> N
                 await_that('the command runs', sign.exists)
                 first.stop()
                 cluster.start()
-                assert restart.wait(60) == 127 and turn_lock(first)['held']
+                assert restart.wait(60) == 127 and restart_lock(first)['held']
             finally:
                 restart.kill()
 
@@ -381,8 +381,8 @@ def test_a_draining_member_blocks_the_other_restarts(run: Run) -> None:
         first, second, _ = cluster.members
         assert first.process
         impatient = f'kill {first.process.pid}; sleep 1; false'
-        assert said(first, 'restart', '--ready-within=3s', '--', 'sh', '-c', impatient)[0] == 124
-        assert said(second, 'member', 'can-stop') == (1, 'no: n1 is not ready\n')
+        assert call(first, 'restart', '--ready-within=3s', '--', 'sh', '-c', impatient)[0] == 124
+        assert call(second, 'member', 'can-stop') == (1, 'no: n1 is not ready\n')
         with Restart(second) as waiting:
             waiting.await_words('n1 is not ready')
             assert not waiting.sign.exists()
@@ -396,10 +396,10 @@ def test_an_abandoned_restart_lock_is_freed(run: Run) -> None:
             with Restart(first, f'--ready-within={"1h" if is_removed else "5s"}') as killed:
                 killed.stop_member()
             if is_removed:
-                assert said(second, 'member', 'rm', 'n1')[0] == 0
+                assert call(second, 'member', 'rm', 'n1')[0] == 0
             else:
                 cluster.start()
-                await_that('its time has passed', lambda: 'restart' not in said(second, 'doctor')[1])
+                await_that('its time has passed', lambda: 'restart' not in call(second, 'doctor')[1])
             with Restart(second) as following:
                 await_that('the command runs', following.sign.exists)
 
@@ -429,11 +429,11 @@ def test_a_command_that_restarts_nothing_releases_the_restart_lock(run: Run) -> 
         for words, code in ((['--', 'false'], 1), (['--', str(member.volume / 'none')], 127),
                             (['--check', 'exit 3', '--', 'true'], 1),
                             (['--ready-within=1s', '--', 'true'], 124)):
-            assert said(member, 'restart', *words)[0] == code, words
-            assert said(member, 'session', 'ls', '-o', 'value') == (0, ''), words
+            assert call(member, 'restart', *words)[0] == code, words
+            assert call(member, 'session', 'ls', '-o', 'value') == (0, ''), words
             release = member.ask('GET', '/v1/locks/gavel/restart/n1').json()['last_release']
             assert (release['reason'] == 'released') == (code != 124), words
-        assert said(member, 'restart', '--endpoint=127.0.0.1:9', '--', 'true')[0] == 2
+        assert call(member, 'restart', '--endpoint=127.0.0.1:9', '--', 'true')[0] == 2
 
 
 def test_a_member_can_stop_only_if_the_others_form_a_healthy_quorum(run: Run) -> None:
@@ -442,12 +442,12 @@ def test_a_member_can_stop_only_if_the_others_form_a_healthy_quorum(run: Run) ->
         first = cluster.leader()
         second, third = (each for each in cluster.members if each is not first)
         cluster.write('key')
-        await_that('it can stop', lambda: said(first, 'member', 'can-stop')[0] == 0)
-        assert said(first, 'ready') == (0, 'ready\n')
+        await_that('it can stop', lambda: call(first, 'member', 'can-stop')[0] == 0)
+        assert call(first, 'ready') == (0, 'ready\n')
 
         third.kill()
-        assert said(first, 'member', 'can-stop') == (1, f'no: {third.name} is unreachable\n')
-        assert said(third, 'ready', '--live')[0] == 1
+        assert call(first, 'member', 'can-stop') == (1, f'no: {third.name} is unreachable\n')
+        assert call(third, 'ready', '--live')[0] == 1
         second.kill()
-        await_that('it is not ready', lambda: said(first, 'ready')[0] == 1)
-        assert said(first, 'ready', '--live') == (0, 'live\n')
+        await_that('it is not ready', lambda: call(first, 'ready')[0] == 1)
+        assert call(first, 'ready', '--live') == (0, 'live\n')

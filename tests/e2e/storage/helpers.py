@@ -12,16 +12,16 @@ from support.run import Run
 FAULTS = ['eio', 'enospc', 'short', 'kill']
 # A scenario takes the number of the call that fails and the kind of fault. It returns whether that call was
 # reached.
-Life = Callable[[Run, int, str], bool]
+Scenario = Callable[[Run, int, str], bool]
 TABLES = 'sync:root%data%log%data.mdb'
 
 
-def gives_a_backup(run: Run, member: Member, *options: str) -> bool:
+def serves_backup(run: Run, member: Member, *options: str) -> bool:
     gavel = [str(run.programs / 'gavel'), f'--endpoint=http://127.0.0.1:{member.port}']
     return subprocess.run([*gavel, 'backup', *options, '-'], capture_output=True, timeout=60).returncode == 0
 
 
-def fail_each_call(run: Run, life: Life, stride: int) -> None:
+def fail_each_call(run: Run, scenario: Scenario, stride: int) -> None:
     """The short campaign draws one fault for every `stride`th call."""
     stride = 1 if run.long else stride
     faults = 0
@@ -29,7 +29,7 @@ def fail_each_call(run: Run, life: Life, stride: int) -> None:
         fired = 0
         for how in FAULTS if run.long else [run.chance.choice(FAULTS)]:
             try:
-                fired += life(run, call, how)
+                fired += scenario(run, call, how)
             except AssertionError as failure:
                 failure.add_note(f'call {call}: {how}')
                 raise
@@ -40,7 +40,7 @@ def fail_each_call(run: Run, life: Life, stride: int) -> None:
     print(f'  {faults} faults in a life of some {call} calls')
 
 
-def outlive(cluster: Cluster, member: Member, how: str) -> bool:
+def expect_recovery(cluster: Cluster, member: Member, how: str) -> bool:
     """Cuts the power, at once or after another start that still sees the page cache, and checks the cluster.
     """
     code = member.stop()
@@ -48,10 +48,10 @@ def outlive(cluster: Cluster, member: Member, how: str) -> bool:
     assert code in (0, 1, 70) or (how == 'kill' and code == -signal.SIGKILL), f'exit code {code}'
     if cluster.run.chance.random() < 0.5:
         member.start()
-        assert member.comes_to('/livez')
+        assert member.await_ok('/livez')
     cluster.lose_power()
     cluster.start()
-    cluster.expect_whole()
+    cluster.expect_healthy()
     return bool(member.seam.fired())
 
 
@@ -64,12 +64,12 @@ def has_full_disk(member: Member) -> bool:
     return bool(member.alarm('disk-full') or member.alarm('disk-full-for-state'))
 
 
-def has_moved(member: Member) -> bool:
+def has_migrated(member: Member) -> bool:
     return bool(member.row_files()) and (member.directory / 'state/data.mdb').stat().st_size < MIB
 
 
 def await_files(member: Member) -> None:
-    await_that('the state is in files', lambda: has_moved(member))
+    await_that('the state is in files', lambda: has_migrated(member))
 
 
 def leader_first(cluster: Cluster) -> list[Member]:
@@ -81,7 +81,7 @@ def leader_first(cluster: Cluster) -> list[Member]:
     return sorted(cluster.members, key=lambda each: each is not leader)
 
 
-def delete_what_has_grown(cluster: Cluster, folder: str = 'grown') -> None:
+def delete_prefix(cluster: Cluster, folder: str = 'grown') -> None:
     cluster.members[0].delete(f'/v1/config/{folder}?recursive=true')
     cluster.written = {key: value for key, value in cluster.written.items()
                        if not key.startswith(f'{folder}/')}

@@ -21,7 +21,7 @@ def copy_of(original: Member, cluster: Cluster) -> Member:
     return copy
 
 
-def start_a_copy_beside_a_stall(original: Member, stalled: Member, cluster: Cluster) -> Member:
+def start_copy_during_stall(original: Member, stalled: Member, cluster: Cluster) -> Member:
     copy = copy_of(original, cluster)
     stalled.seam.arm(1, 'stall-alone', TABLES)
     copy.start()
@@ -34,7 +34,7 @@ def test_a_copy_whose_start_is_not_yet_recorded_is_rejected_by_later_votes_of_th
     with Cluster(run, options=PATIENT, seam=True) as cluster:
         original, stalled, away = leader_first(cluster)
         away.kill()
-        copy = start_a_copy_beside_a_stall(original, stalled, cluster)
+        copy = start_copy_during_stall(original, stalled, cluster)
         for _ in range(3):
             cluster.write('k', through=original)
 
@@ -47,7 +47,7 @@ def test_a_copy_that_exited_before_its_start_was_recorded_does_not_invalidate_th
     with Cluster(run, options=PATIENT, seam=True) as cluster:
         original, stalled, away = leader_first(cluster)
         away.kill()
-        start_a_copy_beside_a_stall(original, stalled, cluster).kill()
+        start_copy_during_stall(original, stalled, cluster).kill()
         welcomes = stalled.log().count('event=peer-connected')
         away.start()
         await_that('a later note waits', lambda: 'is waiting for its disk' in away.log())
@@ -65,7 +65,7 @@ def test_a_shutdown_reverts_the_pending_start_record_of_a_copy(run: Run) -> None
     with Cluster(run, options=PATIENT, seam=True) as cluster:
         original, stalled, away = leader_first(cluster)
         away.kill()
-        start_a_copy_beside_a_stall(original, stalled, cluster).kill()
+        start_copy_during_stall(original, stalled, cluster).kill()
         gone = f'member={stalled.status()["member_id"]} event=peer-down'
 
         stalled.send(signal.SIGTERM)
@@ -83,7 +83,7 @@ def test_a_shutdown_reverts_the_finished_start_record_of_a_copy(run: Run) -> Non
         cluster.stop()
         copy = copy_of(original, cluster)
         stalled.start()
-        assert stalled.comes_to('/livez')
+        assert stalled.await_ok('/livez')
         stalled.seam.arm(1, 'stall-alone', TABLES)
         copy.start()
         await_that('it waits', lambda: 'is waiting for its disk' in copy.log())

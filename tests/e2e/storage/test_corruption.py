@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from e2e.storage.helpers import gives_a_backup
+from e2e.storage.helpers import serves_backup
 from support.asking import await_that
 from support.cluster import Cluster
 from support.member import MIB, Member
@@ -88,14 +88,14 @@ def test_a_corrupt_record_in_any_table_is_never_served(run: Run) -> None:
             member.start()
             if member.serves():
                 assert environment == 'log' or table == 'meta', f'it serves with a damaged row: {place}'
-                cluster.expect_whole()
+                cluster.expect_healthy()
                 member.stop()
                 continue
             refused += 1
             assert member.wait() == 1 and 'corrupt' in member.log().splitlines()[-1], place
             if run.long or place == places[-1]:
                 cluster.replace(member)
-                cluster.expect_whole()
+                cluster.expect_healthy()
                 settle(cluster, cluster.members[2])
             else:  # The member has sent nothing since the copy was made.
                 shutil.rmtree(member.directory)
@@ -116,7 +116,7 @@ def test_a_row_that_the_disk_has_reverted_corrupts_no_backup(run: Run) -> None:
             (_, row), = records_of(state, 'quotas')[1]
             rows.append(bytes.fromhex(row))
             cluster.start()
-        assert gives_a_backup(run, member)
+        assert serves_backup(run, member)
         older, present = rows
         assert older != present and len(older) == len(present)
 
@@ -124,9 +124,9 @@ def test_a_row_that_the_disk_has_reverted_corrupts_no_backup(run: Run) -> None:
             for found in re.finditer(re.escape(present), file.read()):
                 os.pwrite(file.fileno(), older, found.start())
 
-        assert not gives_a_backup(run, member)
+        assert not serves_backup(run, member)
         await_that('the cause is logged', lambda: 'the state on disk does not match its hash' in member.log())
-        assert gives_a_backup(run, cluster.members[0])
+        assert serves_backup(run, cluster.members[0])
 
 
 def test_a_corrupt_entry_does_not_keep_a_lagging_member_from_catching_up(run: Run) -> None:
@@ -144,7 +144,7 @@ def test_a_corrupt_entry_does_not_keep_a_lagging_member_from_catching_up(run: Ru
 
         cluster.start()
 
-        cluster.expect_whole()
+        cluster.expect_healthy()
         assert lagging.metric('gavel_snapshots_installed_total') >= 1
 
 
@@ -159,4 +159,4 @@ def test_a_missing_page_suggests_a_full_volume_before_a_corrupt_disk(run: Run) -
         last_words = member.log()
         assert 0 <= last_words.find('If the volume is full, free disk space') < last_words.find('rejoin it')
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()

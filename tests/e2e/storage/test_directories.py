@@ -17,12 +17,12 @@ from support.run import Run
 KINDS = ['own', 'copy', 'refounded', 'wiped']
 
 
-class Shelf:
+class Directories:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
         for member in cluster.members:
             member.start()
-            assert member.comes_to('/livez')
+            assert member.await_ok('/livez')
             member.stop()
         self.keep('wiped')
         for kind in ('refounded', 'copy', 'own'):
@@ -31,13 +31,13 @@ class Shelf:
                 cluster.written.clear()
             cluster.start()
             cluster.write('k')
-            cluster.expect_whole()
-            self.await_that_all_know_each_other()
+            cluster.expect_healthy()
+            self.await_all_connected()
             cluster.stop()
             self.keep(kind)
         self.written = dict(cluster.written)
 
-    def await_that_all_know_each_other(self) -> None:
+    def await_all_connected(self) -> None:
         for member in self.cluster.members:
             assert member.serves()
             await_that('all have met', lambda: all(
@@ -60,9 +60,9 @@ class Shelf:
             member.log_file.write_text('')
 
 
-def judge_recovery(shelf: Shelf, given: list[tuple[str, Member]]) -> None:
+def check_recovery(saved: Directories, given: list[tuple[str, Member]]) -> None:
     kinds = [kind for kind, _ in given]
-    code, told = shelf.cluster.recover([shelf.path(*each) for each in given])
+    code, told = saved.cluster.recover([saved.path(*each) for each in given])
     if 'refounded' in kinds and ('own' in kinds or 'copy' in kinds):
         assert code == 1 and len(told['choices']) == 2, told
         for choice in told['choices']:
@@ -81,12 +81,12 @@ def judge_recovery(shelf: Shelf, given: list[tuple[str, Member]]) -> None:
 
 def test_recover_chooses_correctly_from_every_mixture_of_directories(run: Run) -> None:
     with Cluster(run) as cluster:
-        shelf = Shelf(cluster)
+        saved = Directories(cluster)
         for kinds in itertools.product([*KINDS, ''], repeat=3):
             given = [(kind, member) for kind, member in zip(kinds, cluster.members) if kind]
             run.chance.shuffle(given)
             if given:
-                judge_recovery(shelf, given)
+                check_recovery(saved, given)
 
 
 def expect_refused(member: Member) -> None:
@@ -98,22 +98,22 @@ def expect_refused(member: Member) -> None:
 @pytest.mark.campaign
 def test_a_member_with_a_wrong_directory_is_rejected_and_can_be_replaced(run: Run) -> None:
     with Cluster(run) as cluster:
-        shelf = Shelf(cluster)
+        saved = Directories(cluster)
         founders = [*cluster.members]
         for kind in ('copy', 'refounded', 'wiped', 'exchanged'):
             for at in range(3) if run.long else [run.chance.randrange(3)]:
-                directories = [shelf.path('own', each) for each in founders]
+                directories = [saved.path('own', each) for each in founders]
                 directories[at] = (directories[at - 1] if kind == 'exchanged'
-                                   else shelf.path(kind, founders[at]))
-                shelf.hand_out(directories)
+                                   else saved.path(kind, founders[at]))
+                saved.hand_out(directories)
                 for member in founders:
                     member.start()
                 expect_refused(founders[at])
                 cluster.replace(founders[at])
-                cluster.expect_whole()
+                cluster.expect_healthy()
 
         # Two machines get empty disks and start as usual.
-        shelf.hand_out([shelf.path(*each) for each in zip(['own', 'wiped', 'wiped'], founders)])
+        saved.hand_out([saved.path(*each) for each in zip(['own', 'wiped', 'wiped'], founders)])
         for member in founders:
             member.start()
         for member in founders:
@@ -122,7 +122,7 @@ def test_a_member_with_a_wrong_directory_is_rejected_and_can_be_replaced(run: Ru
         cluster.members = [cluster.make_member()]
         assert cluster.recover([each.directory for each in founders], cluster.members[0])[0] == 0
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_a_cluster_that_is_bootstrapped_again_issues_other_sessions_and_higher_tokens(run: Run) -> None:
@@ -137,7 +137,7 @@ def test_a_cluster_that_is_bootstrapped_again_issues_other_sessions_and_higher_t
                 shutil.rmtree(each.directory)
             for each in cluster.members:
                 each.start()
-            assert member.comes_to('/livez')
+            assert member.await_ok('/livez')
 
             assert member.ask('GET', f'/v1/watch?prefix=&wait=20s&since={position}').status == 410
             second = member.ask('PUT', '/v1/locks/deploy?ttl=60s').json()
@@ -154,7 +154,7 @@ def test_a_joining_member_takes_no_state_from_an_initial_member_that_was_wiped(r
             founder, others = cluster.members[0], [cluster.add(), cluster.add()]
             cluster.start()
             await_that('all vote', lambda: all(each.status()['role'] != 'learner' for each in others))
-            cluster.expect_whole()
+            cluster.expect_healthy()
             if is_removed:
                 cluster.replace(founder)
             else:
@@ -164,11 +164,11 @@ def test_a_joining_member_takes_no_state_from_an_initial_member_that_was_wiped(r
             founder.start()
             assert founder.serves()
 
-            newcomer = cluster.add()
+            joiner = cluster.add()
             cluster.start()
 
-            cluster.expect_whole()
-            assert 'connected to member member=1 ' not in newcomer.log()
+            cluster.expect_healthy()
+            assert 'connected to member member=1 ' not in joiner.log()
 
 
 def test_a_log_that_is_older_than_its_state_is_rejected(run: Run) -> None:
@@ -189,17 +189,17 @@ def test_a_log_that_is_older_than_its_state_is_rejected(run: Run) -> None:
         cluster.members = [cluster.make_member()]
         assert cluster.recover([member.directory], cluster.members[0])[0] == 0
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_a_member_without_a_state_holds_requests_until_it_has_one(run: Run) -> None:
     with Cluster(run, 1, seam=True) as cluster:
         cluster.start()
-        newcomer = cluster.add('learner')
-        newcomer.start()
-        assert newcomer.comes_to('/livez')
+        joiner = cluster.add('learner')
+        joiner.start()
+        assert joiner.await_ok('/livez')
 
-        assert cluster.put('k', through=newcomer).ok
+        assert cluster.put('k', through=joiner).ok
 
 
 def test_one_initial_member_can_request_revision_1_as_the_start(run: Run) -> None:
@@ -207,7 +207,7 @@ def test_one_initial_member_can_request_revision_1_as_the_start(run: Run) -> Non
         cluster.members[2].options.append('--first-revision=1')
         cluster.start()
         assert cluster.put('k').json()['revision'] < 100
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_only_one_process_can_use_a_directory_even_without_its_lock_files(run: Run) -> None:
@@ -223,7 +223,7 @@ def test_only_one_process_can_use_a_directory_even_without_its_lock_files(run: R
             cluster.write(name)
         cluster.stop()
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_a_member_whose_files_are_removed_rejects_writes_and_serves_a_backup(run: Run) -> None:
@@ -251,7 +251,7 @@ def test_reinitialising_a_directory_through_a_symlink_leaves_other_directories_a
             founder.options = [f'--initial-cluster={founder.name}=127.0.0.1:{founder.peer_port},'
                                f'absent=127.0.0.1:{absent.peer_port}']
             founder.start()
-            assert founder.comes_to('/livez') and founder.stop() == 0
+            assert founder.await_ok('/livez') and founder.stop() == 0
 
         assert 'reinitialising the data directory' in founder.log() and (used.directory / 'log').exists()
 

@@ -6,7 +6,7 @@ import socket
 
 import pytest
 
-from e2e.storage.helpers import fail_each_call, outlive
+from e2e.storage.helpers import expect_recovery, fail_each_call
 from support.asking import await_that
 from support.cluster import Cluster
 from support.member import MIB, Member
@@ -20,7 +20,7 @@ def work(cluster: Cluster, member: Member) -> None:
             cluster.put(f'k{number}', size, member)
 
 
-def life_alone(run: Run, call: int, how: str) -> bool:
+def single_member_scenario(run: Run, call: int, how: str) -> bool:
     """The cluster has one member, so that no other member can hide a lost write."""
     with Cluster(run, 1, seam=True) as cluster:
         member, = cluster.members
@@ -31,20 +31,20 @@ def life_alone(run: Run, call: int, how: str) -> bool:
             member.kill()
             member.start()
             work(cluster, member)
-        return outlive(cluster, member, how)
+        return expect_recovery(cluster, member, how)
 
 
-def life_of_a_founder(run: Run, call: int, how: str) -> bool:
+def bootstrap_scenario(run: Run, call: int, how: str) -> bool:
     with Cluster(run, seam=True) as cluster:
         member = cluster.members[run.chance.randrange(2)]  # The first member decides the first revision.
         member.seam.arm(call, how)
         for each in cluster.members:
             each.start()
         work(cluster, member)
-        return outlive(cluster, member, how)
+        return expect_recovery(cluster, member, how)
 
 
-def life_of_a_newcomer(run: Run, call: int, how: str) -> bool:
+def join_scenario(run: Run, call: int, how: str) -> bool:
     with Cluster(run, 1, seam=True) as cluster:
         cluster.start()
         cluster.write('before')
@@ -52,27 +52,27 @@ def life_of_a_newcomer(run: Run, call: int, how: str) -> bool:
         member.seam.arm(call, how)
         member.start()
         work(cluster, member)
-        return outlive(cluster, member, how)
+        return expect_recovery(cluster, member, how)
 
 
 @pytest.mark.campaign
 def test_a_single_member_loses_no_write_whichever_call_fails(run: Run) -> None:
-    fail_each_call(run, life_alone, 2)
+    fail_each_call(run, single_member_scenario, 2)
 
 
 @pytest.mark.campaign
 def test_an_initial_member_loses_no_write_whichever_call_fails(run: Run) -> None:
-    fail_each_call(run, life_of_a_founder, 25)
+    fail_each_call(run, bootstrap_scenario, 25)
 
 
 @pytest.mark.campaign
 def test_a_joining_member_gets_the_whole_state_whichever_call_fails(run: Run) -> None:
-    fail_each_call(run, life_of_a_newcomer, 25)
+    fail_each_call(run, join_scenario, 25)
 
 
 @pytest.mark.campaign
 def test_a_recovery_creates_a_complete_member_or_none(run: Run) -> None:
-    def life(_: Run, call: int, how: str) -> bool:
+    def scenario(_: Run, call: int, how: str) -> bool:
         with Cluster(run, 0, seam=True) as new:
             member = new.make_member()
             new.members, new.written = [member], dict(old.written)
@@ -89,7 +89,7 @@ def test_a_recovery_creates_a_complete_member_or_none(run: Run) -> None:
                 shutil.rmtree(member.directory, ignore_errors=True)
                 assert new.recover([survivor], member)[0] == 0
                 member.start()
-            new.expect_whole()
+            new.expect_healthy()
             return bool(member.seam.fired())
 
     with Cluster(run) as old:
@@ -97,7 +97,7 @@ def test_a_recovery_creates_a_complete_member_or_none(run: Run) -> None:
         old.write('old')
         old.stop()
         survivor = old.members[0].directory
-        fail_each_call(run, life, 4)
+        fail_each_call(run, scenario, 4)
 
 
 def test_a_batch_whose_sync_failed_is_written_again(run: Run) -> None:
@@ -109,12 +109,12 @@ def test_a_batch_whose_sync_failed_is_written_again(run: Run) -> None:
         assert member.wait() == 70
         cluster.stop()  # This ensures that no later batch follows.
         member.start()
-        assert member.comes_to('/livez')
+        assert member.await_ok('/livez')
 
         cluster.lose_power()
 
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_a_stop_does_not_wait_for_the_start(run: Run) -> None:
@@ -132,7 +132,7 @@ def test_a_stop_does_not_wait_for_the_start(run: Run) -> None:
 
             member.seam.disarm()
             cluster.start()
-            cluster.expect_whole()
+            cluster.expect_healthy()
 
 
 def test_a_slow_shutdown_asks_the_service_manager_for_more_time(run: Run) -> None:
@@ -195,4 +195,4 @@ def test_a_large_commit_is_written_in_slices_and_a_failed_one_stops_the_member(r
 
             assert member.wait() == 70
             assert 'Input/output error' in member.log()
-            outlive(cluster, member, 'eio')
+            expect_recovery(cluster, member, 'eio')

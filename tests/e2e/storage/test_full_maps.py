@@ -16,7 +16,7 @@ def test_members_with_small_maps_survive_many_large_writes_at_once(run: Run) -> 
         options = [f'--log-map-size={mib}MiB', f'--state-map-size={mib}MiB', *FOR_MANY_LARGE_VALUES]
         with Cluster(run, options=options) as cluster:
             cluster.start()
-            cluster.expect_whole()
+            cluster.expect_healthy()
             cluster.write('hot', MIB)
             del cluster.written['hot']
 
@@ -27,10 +27,10 @@ def test_members_with_small_maps_survive_many_large_writes_at_once(run: Run) -> 
                 statuses = list(pool.map(put, range(300 if run.long else 60)))
 
             assert set(statuses) <= {200, 503, 504} and statuses.count(200) > 20, statuses
-            cluster.expect_whole()
+            cluster.expect_healthy()
             cluster.stop(signal.SIGKILL)
             cluster.start()
-            cluster.expect_whole()
+            cluster.expect_healthy()
             for member in cluster.members:
                 assert 'event=map-too-small' in member.log()
                 assert member.file_bytes('log') <= (mib + 16) * MIB
@@ -39,7 +39,7 @@ def test_members_with_small_maps_survive_many_large_writes_at_once(run: Run) -> 
 def test_a_member_starts_with_maps_smaller_than_what_it_holds(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
         for number in range(40):
             cluster.write(f'k{number}', MIB)
         cluster.stop(signal.SIGKILL)
@@ -47,7 +47,7 @@ def test_a_member_starts_with_maps_smaller_than_what_it_holds(run: Run) -> None:
 
         cluster.start()
 
-        cluster.expect_whole()
+        cluster.expect_healthy()
         assert cluster.put('more').status == 507
 
 
@@ -68,16 +68,16 @@ def test_a_stalled_joining_member_pins_only_a_limited_number_of_pages(run: Run) 
     with Cluster(run, 1, ['--state-map-size=64MiB', '--log-map-size=64MiB']) as cluster:
         voter, = cluster.members
         cluster.start_in_tables()
-        cluster.expect_whole()
+        cluster.expect_healthy()
         cluster.write('hot', MIB)
-        newcomer = cluster.add('learner')
+        joiner = cluster.add('learner')
         cluster.start()
-        newcomer.send(signal.SIGSTOP)  # The snapshot that it requested stays open.
+        joiner.send(signal.SIGSTOP)  # The snapshot that it requested stays open.
 
         await_that('the voter lets go of it', lambda: cluster.put('hot', MIB).ok
                    and 'event=snapshots-aborted' in voter.log())
 
         assert voter.file_bytes('state') <= 128 * MIB
         assert voter.ask('GET', '/v1/backup').ok
-        newcomer.send(signal.SIGCONT)
-        cluster.expect_whole()
+        joiner.send(signal.SIGCONT)
+        cluster.expect_healthy()

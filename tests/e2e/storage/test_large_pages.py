@@ -26,4 +26,4 @@ def test_members_keep_their_data_in_large_pages(run: Run) -> None:
             told = subprocess.check_output(['mdb_stat', '-e', cluster.members[0].directory / part], text=True)
             assert 'Page size: 32768' in told, told
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()

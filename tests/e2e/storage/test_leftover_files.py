@@ -23,7 +23,7 @@ def expect_recovered(cluster: Cluster, member: Member) -> None:
     cluster.members = [cluster.make_member()]
     assert cluster.recover([member.directory], cluster.members[0])[0] == 0
     cluster.start()
-    cluster.expect_whole()
+    cluster.expect_healthy()
 
 
 def test_row_files_without_their_marker_are_read_together_with_their_log(run: Run) -> None:
@@ -76,7 +76,7 @@ def test_recovery_creates_a_cluster_under_a_limit_on_address_space(run: Run) -> 
 
         cluster.members = [fresh]
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_check_config_reports_a_truncated_log_as_corrupt(run: Run) -> None:
@@ -101,4 +101,4 @@ def test_a_start_names_the_remedy_for_a_corrupt_marker(run: Run) -> None:
         assert not member.serves() and 'deleting that file is sufficient' in member.log()
         mark.unlink()
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()

@@ -39,7 +39,7 @@ def test_no_acknowledged_write_is_lost(run: Run) -> None:
             for _ in range(40 if run.long else 3):
                 lose_power_under_load(cluster)
                 cluster.start()
-                cluster.expect_whole()
+                cluster.expect_healthy()
 
 
 def test_a_volume_that_rejects_direct_writes_loses_nothing(run: Run) -> None:
@@ -48,7 +48,7 @@ def test_a_volume_that_rejects_direct_writes_loses_nothing(run: Run) -> None:
         cluster.start()
         lose_power_under_load(cluster)
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_the_seam_drops_what_was_not_synced(run: Run) -> None:

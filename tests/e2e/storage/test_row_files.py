@@ -4,7 +4,7 @@ import subprocess
 
 import pytest
 
-from e2e.storage.helpers import await_files, commit, fail_each_call, has_moved, outlive
+from e2e.storage.helpers import await_files, commit, expect_recovery, fail_each_call, has_migrated
 from support.asking import await_that
 from support.cluster import Cluster
 from support.levels import NEWEST
@@ -22,7 +22,7 @@ def flip_a_bit(run: Run, member: Member, which: int) -> str:
 
 @pytest.mark.campaign
 def test_no_write_is_lost_whichever_call_of_a_commit_or_compaction_fails(run: Run) -> None:
-    def life(_: Run, call: int, how: str) -> bool:
+    def scenario(_: Run, call: int, how: str) -> bool:
         with Cluster(run, 1, seam=True) as cluster:
             member, = cluster.members
             cluster.start()
@@ -33,14 +33,14 @@ def test_no_write_is_lost_whichever_call_of_a_commit_or_compaction_fails(run: Ru
                     cluster.put(f'k{number % 3}', MIB // 2 if number == 1 else 16)
                     commit(member)
             await_that('files are merged', lambda: not member.runs() or len(member.row_files()) < 13)
-            return outlive(cluster, member, how)
+            return expect_recovery(cluster, member, how)
 
-    fail_each_call(run, life, 3)
+    fail_each_call(run, scenario, 3)
 
 
 @pytest.mark.campaign
 def test_no_write_is_lost_whichever_call_of_the_migration_from_tables_fails(run: Run) -> None:
-    def life(_: Run, call: int, how: str) -> bool:
+    def scenario(_: Run, call: int, how: str) -> bool:
         with Cluster(run, 1, seam=True) as cluster:
             member, = cluster.members
             cluster.start_in_tables()
@@ -49,16 +49,16 @@ def test_no_write_is_lost_whichever_call_of_the_migration_from_tables_fails(run:
             commit(member)
             member.seam.arm(call, how, ':root%data%state')
             member.ask('POST', '/v1/upgrade')
-            await_that('it has moved or failed', lambda: member.seam.fired() or has_moved(member))
-            fired = outlive(cluster, member, how)
+            await_that('it has moved or failed', lambda: member.seam.fired() or has_migrated(member))
+            fired = expect_recovery(cluster, member, how)
             await_that('it rises', lambda: member.ask('POST', '/v1/upgrade').ok)
-            await_that('it has moved', lambda: has_moved(member))
+            await_that('it has moved', lambda: has_migrated(member))
             cluster.lose_power()
             cluster.start()
-            cluster.expect_whole()
+            cluster.expect_healthy()
             return fired
 
-    fail_each_call(run, life, 2)
+    fail_each_call(run, scenario, 2)
 
 
 def test_three_members_migrate_under_load_and_survive_a_power_loss(run: Run) -> None:
@@ -69,11 +69,11 @@ def test_three_members_migrate_under_load_and_survive_a_power_loss(run: Run) -> 
         await_that('it rises', lambda: cluster.members[0].ask('POST', '/v1/upgrade').ok)
 
         await_that('all have moved', lambda: cluster.put(f'k{len(cluster.written)}').ok
-                   and all(has_moved(each) and 'state-migrated' in each.log() for each in cluster.members))
+                   and all(has_migrated(each) and 'state-migrated' in each.log() for each in cluster.members))
 
         cluster.lose_power()
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
         for member in cluster.members:
             assert member.status()['format_level'] == NEWEST
             assert member.log().count('event=state-migrated') == 1
@@ -97,7 +97,7 @@ def test_a_start_rolls_back_before_a_corrupt_file_if_the_log_reaches_that_far(ru
 
             cluster.start()
 
-            cluster.expect_whole()
+            cluster.expect_healthy()
             *_, warning = (line for line in member.log().splitlines() if 'event=state-rolled-back' in line)
             assert f'file {name} is corrupt' in warning and 'remove this member' not in warning
 
@@ -123,7 +123,7 @@ def test_a_start_rejects_a_corrupt_file_that_the_log_cannot_replace(run: Run) ->
             assert member.wait() == 1 and f'file {name} is corrupt' in member.log().splitlines()[-1]
             assert member.row_files() == files
         cluster.replace(member)
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def put_many(cluster: Cluster, through: Member) -> None:
@@ -152,10 +152,10 @@ def test_a_shutdown_after_many_commands_waits_for_no_commit_and_loses_nothing(ru
         member.seam.disarm()
         cluster.lose_power()
         member.start()
-        assert member.comes_to('/livez')
+        assert member.await_ok('/livez')
         assert member.ask('GET', '/v1/config/last?consistency=stale').body == cluster.written['last']
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_a_shutdown_after_few_large_values_waits_for_no_commit_and_loses_nothing(run: Run) -> None:
@@ -173,7 +173,7 @@ def test_a_shutdown_after_few_large_values_waits_for_no_commit_and_loses_nothing
         member.seam.disarm()
         cluster.lose_power()
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_a_shutdown_writes_the_state_after_few_commands_or_without_a_log(run: Run) -> None:
@@ -227,4 +227,4 @@ def test_members_keep_writing_their_logs_when_freed_blocks_go_to_root(run: Run) 
         cluster.write('last')
         cluster.lose_power()
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()

@@ -19,7 +19,7 @@ def test_members_on_slow_disks_elect_a_leader(run: Run) -> None:
             for member in slow, other:
                 member.seam.slow_down(0)
             leader.start()
-            cluster.expect_whole()
+            cluster.expect_healthy()
 
 
 def test_a_leader_on_a_slow_disk_stays_the_leader_while_it_records_a_start(run: Run) -> None:

@@ -2,7 +2,7 @@
 import os
 import signal
 
-from e2e.storage.helpers import await_files, gives_a_backup, has_full_disk
+from e2e.storage.helpers import await_files, has_full_disk, serves_backup
 from support.asking import await_that
 from support.cluster import Cluster
 from support.member import MIB, Member
@@ -39,7 +39,7 @@ def test_an_installation_is_finished_before_a_shutdown(run: Run) -> None:
         installed, = away.row_files()
         assert away.seam.fired().endswith(f'%{installed.name}.new')
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_an_interrupted_installation_starts_again(run: Run) -> None:
@@ -50,7 +50,7 @@ def test_an_interrupted_installation_starts_again(run: Run) -> None:
         away.seam.disarm()
         cluster.start()
 
-        cluster.expect_whole()
+        cluster.expect_healthy()
         assert away.metric('gavel_snapshots_installed_total') >= 1
 
 
@@ -64,7 +64,7 @@ def test_no_removal_relies_on_a_member_that_installs(run: Run) -> None:
 
         assert refused.status == 409 and b'no-live-majority' in refused.body, refused.body
         away.seam.disarm()
-        cluster.expect_whole()
+        cluster.expect_healthy()
         leader.delete(removal)
 
 
@@ -87,11 +87,11 @@ def hold_a_snapshot_behind_a_commit(cluster: Cluster) -> None:
     (away.seam.folder / 'rows-full').unlink()
     away.seam.arm(1, 'stall-alone', '.rows.new')
     away.start()
-    assert away.comes_to('/livez')
+    assert away.await_ok('/livez')
     await_that('its commit stalls', away.seam.fired)
     for member in others:
         member.start()
-    assert all(member.comes_to('/livez') for member in others)
+    assert all(member.await_ok('/livez') for member in others)
     await_that('it has fetched', lambda: away.alarm('snapshot-waiting-for-disk'))
 
 
@@ -147,10 +147,10 @@ def test_stale_reads_continue_while_a_snapshot_waits_for_a_commit_on_a_full_disk
         assert others[0].ask('DELETE', removal).status == 409
         assert away.ask('GET', '/v1/watch?key=w&wait=5s').status == 503
         assert away.ask('GET', '/v1/config/unwritten?consistency=stale').ok
-        assert gives_a_backup(run, away, '--stale')
+        assert serves_backup(run, away, '--stale')
         (away.seam.folder / 'rows-full').unlink()
         await_that('it is installed', lambda: 'event=snapshot-installed' in away.log())
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_a_member_whose_snapshot_waits_votes_and_learns_from_a_longer_log(run: Run) -> None:
@@ -159,7 +159,7 @@ def test_a_member_whose_snapshot_waits_votes_and_learns_from_a_longer_log(run: R
         source.options.append(SMALL_LOG)
         leave_behind_with_unwritten_rows(cluster, away)
         away.start()
-        assert away.comes_to('/livez')
+        assert away.await_ok('/livez')
         await_that('its commit waits', lambda: away.alarm('disk-full-for-state'))
         source.start()
         await_that('it has fetched', lambda: away.alarm('snapshot-waiting-for-disk'))
@@ -173,4 +173,4 @@ def test_a_member_whose_snapshot_waits_votes_and_learns_from_a_longer_log(run: R
         assert 'code=disk-full ' not in away.log(), 'that would cut open backups'
         (away.seam.folder / 'rows-full').unlink()
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()

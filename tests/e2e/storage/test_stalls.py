@@ -1,14 +1,14 @@
 """A member's disk stalls on a write that is not a vote. The member keeps responding."""
 from concurrent.futures import ThreadPoolExecutor
 
-from e2e.storage.helpers import TABLES, gives_a_backup, leader_first
+from e2e.storage.helpers import TABLES, leader_first, serves_backup
 from support.asking import ask, await_that
 from support.cluster import Cluster
 from support.member import MIB, Member
 from support.run import Run
 
 
-def restart_beside_a_stall(restarted: Member, stalled: Member) -> None:
+def restart_during_stall(restarted: Member, stalled: Member) -> None:
     """Only the tables of the log stall. The journal still accepts votes."""
     restarted.kill()
     stalled.seam.arm(1, 'stall-alone', TABLES)
@@ -22,26 +22,26 @@ def test_a_follower_serves_while_it_records_the_start_of_another(run: Run) -> No
         welcome = f'connected to member member={stalled.status()["member_id"]}'
         welcomes = restarted.log().count(welcome)
 
-        restart_beside_a_stall(restarted, stalled)
+        restart_during_stall(restarted, stalled)
 
         cluster.write('meanwhile', through=stalled)
         assert restarted.serves() and restarted.log().count(welcome) == welcomes
         stalled.seam.disarm()
         await_that('it is let in', lambda: restarted.log().count(welcome) > welcomes)
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_a_leader_that_cannot_record_a_start_transfers_leadership(run: Run) -> None:
     with Cluster(run, seam=True) as cluster:
         stalled, _, restarted = leader_first(cluster)
 
-        restart_beside_a_stall(restarted, stalled)
+        restart_during_stall(restarted, stalled)
 
         cluster.write('meanwhile', through=restarted)
         assert not stalled.alarm('disk-stalled'), 'it has led until the alarm'
         await_that('it tells of the stall', lambda: stalled.alarm('disk-stalled'))
         stalled.seam.disarm()
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_a_member_whose_tables_stall_is_reported_as_unwritable(run: Run) -> None:
@@ -76,7 +76,7 @@ def test_a_stalled_reservation_delays_no_backup(run: Run) -> None:
 
         await_that('it stalls', lambda: cluster.put('k', MIB).ok and member.seam.fired())
 
-        assert gives_a_backup(run, member, '--stale')
+        assert serves_backup(run, member, '--stale')
 
 
 def test_a_follower_that_accepts_no_more_values_turns_its_clients_away(run: Run) -> None:
@@ -96,7 +96,7 @@ def test_a_follower_that_accepts_no_more_values_turns_its_clients_away(run: Run)
         assert cluster.put('x', through=stalled).status == 503
         assert stalled.ask('GET', '/v1/config/before?consistency=stale').ok
         stalled.seam.disarm()
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_a_leader_does_not_step_down_for_a_learner_when_no_successor_could_be_elected(run: Run) -> None:
@@ -109,7 +109,7 @@ def test_a_leader_does_not_step_down_for_a_learner_when_no_successor_could_be_el
         await_that('it is missed', lambda: leader.alarm('member-unreachable'))
         assert leader.alarm('member-unreachable')['values']['name'] == away.name
 
-        restart_beside_a_stall(learner, leader)
+        restart_during_stall(learner, leader)
 
         await_that('it tells of the stall', lambda: leader.alarm('disk-stalled'))
         assert cluster.put('k', through=other).ok

@@ -47,7 +47,7 @@ def test_a_long_log_needs_no_memory_and_does_not_grow_with_each_start(run: Run) 
         assert taken is not None and taken > 200, taken
         member.seam.disarm()
         await_that('it takes values again', takes_a_mib)
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_a_long_log_of_large_values_becomes_one_file_without_a_compaction(run: Run) -> None:
@@ -66,7 +66,7 @@ def test_a_long_log_of_large_values_becomes_one_file_without_a_compaction(run: R
         assert 'event=state-rebuilt' not in member.log()
         cluster.lose_power()
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_a_bootstrap_that_only_the_log_holds_is_committed_although_commands_keep_coming(run: Run) -> None:
@@ -99,4 +99,4 @@ def test_a_start_under_a_low_limit_on_address_space_names_the_map_sizes(run: Run
         member.options += ['--log-map-size=256MiB', '--state-map-size=512MiB']
         with open(member.log_file, 'ab') as log:
             member.process = subprocess.Popen([*limited, *member.command()], stdout=log, stderr=log)
-        cluster.expect_whole()
+        cluster.expect_healthy()

@@ -35,11 +35,11 @@ def reload_failed(member: Member, *words: str) -> bool:
     return has_alarm_with(member, 'tls-reload-failed', 'reason', *words)
 
 
-def give_socket(member: Member) -> Path:
+def add_socket(member: Member) -> Path:
     path = member.volume / 'gaveld.sock'
     set_option(member, 'socket', path)
     return path
 
 
-def at_home(cluster: TlsCluster, line: str) -> subprocess.CompletedProcess[str]:
+def via_socket(cluster: TlsCluster, line: str) -> subprocess.CompletedProcess[str]:
     return cluster.gavel(f'--endpoint unix:{cluster.members[0].volume}/gaveld.sock {line}', **NO_FILES)

@@ -13,11 +13,11 @@ from e2e.tls.helpers import reload_failed
 from support.asking import ask, await_that
 from support.authority import DAY, NEW_KEY, Authority, replace
 from support.run import Run
-from support.tls import (LOOPBACK, TlsCluster, await_log, expect_refused_start, file_of, give, renew,
+from support.tls import (LOOPBACK, TlsCluster, await_log, expect_refused_start, file_of, install, renew,
                          set_option)
 
 
-def name_shown(cluster: TlsCluster) -> str:
+def presented_name(cluster: TlsCluster) -> str:
     with cluster.dial(cluster.context(None)) as connection:
         shown: Any = connection.getpeercert()
         return str(shown['subject'][0][0][1])
@@ -91,7 +91,7 @@ def test_a_renewal_leaves_connections_open(run: Run) -> None:
         assert ask(kept, 'GET', '/v1/status').ok
         renew(member, 'tls-cert', cluster.member_ca.sign('renewed', LOOPBACK))
         renew(member, 'tls-client-ca', cluster.client_ca.file, Authority(cluster.folder / 'next').file)
-        assert name_shown(cluster) == 'renewed'
+        assert presented_name(cluster) == 'renewed'
         assert ask(kept, 'GET', '/v1/status').ok
 
 
@@ -99,7 +99,7 @@ def test_a_broken_file_leaves_the_old_one_in_force(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         member = cluster.members[0]
-        give(member, 'tls-client-crl', cluster.client_ca.revoke())
+        install(member, 'tls-client-crl', cluster.client_ca.revoke())
         set_option(member, 'advertise', f'https://127.0.0.1:{member.port}')
         cluster.start()
         file, stolen = file_of(member, 'tls-cert'), cluster.client_ca.sign('stolen')
@@ -109,7 +109,7 @@ def test_a_broken_file_leaves_the_old_one_in_force(run: Run) -> None:
                             ('', 'contains no PEM certificate')]:
             file.write_text(text)
             await_that('it alarms', lambda: reload_failed(member, words))
-            assert name_shown(cluster) == 'n1'
+            assert presented_name(cluster) == 'n1'
         renew(member, 'tls-client-crl', cluster.client_ca.revoke(stolen))
         assert not cluster.ask_with(cluster.context(stolen)).status
         file_of(member, 'tls-client-crl').write_text('')
@@ -117,7 +117,7 @@ def test_a_broken_file_leaves_the_old_one_in_force(run: Run) -> None:
         replace(file_of(member, 'tls-client-crl'), cluster.client_ca.revoke())
         replace(file, cluster.member_ca.sign('mended', LOOPBACK))
         await_that('the alarm ends', lambda: not member.status()['active_alarms'])
-        assert name_shown(cluster) == 'mended'
+        assert presented_name(cluster) == 'mended'
 
 
 def test_a_change_that_lets_clients_pose_as_members_is_rejected(run: Run) -> None:
@@ -140,14 +140,14 @@ def test_a_reload_accepts_other_files_but_no_other_mode(run: Run) -> None:
         config.write_text(f'tls-cert = "{cluster.member_ca.sign("second", LOOPBACK)}"')
         member.send(signal.SIGHUP)
         await_log(member, 'event=reloaded')
-        assert name_shown(cluster) == 'second'
+        assert presented_name(cluster) == 'second'
         third = f'tls = "prefer"\ntls-cert = "{cluster.member_ca.sign("third", LOOPBACK)}"'
         for times, text in enumerate([third, ''], 2):
             config.write_text(text)
             member.send(signal.SIGHUP)
             await_log(member, 'event=reloaded', times)
             assert member.alarm('tls-restart-required')
-            assert name_shown(cluster) == 'third' and cluster.ask_with(None).status == 400
+            assert presented_name(cluster) == 'third' and cluster.ask_with(None).status == 400
 
 
 def test_an_alarm_is_raised_before_a_certificate_expires(run: Run) -> None:
@@ -181,7 +181,7 @@ def test_a_certificate_within_its_grace_is_not_replaced_by_one_that_is_not_yet_v
     with TlsCluster(run, 1, ['--peer-cert-grace=72h']) as cluster:
         cluster.secure()
         member = cluster.members[0]
-        give(member, 'peer-cert', cluster.member_ca.sign('n1', ends=-60))
+        install(member, 'peer-cert', cluster.member_ca.sign('n1', ends=-60))
         cluster.start()
         replace(file_of(member, 'peer-cert'), cluster.member_ca.sign('n1', begins=DAY))
         await_that('it alarms', lambda: member.alarm('tls-reload-failed'))
@@ -211,7 +211,7 @@ def test_no_file_is_accepted_that_would_lock_the_member_out(run: Run) -> None:
         cluster.secure()
         member, root = cluster.members[0], cluster.member_ca
         low = Authority(cluster.folder / 'low', parent=Authority(cluster.folder / 'middle', parent=root))
-        give(member, 'peer-cert', low.sign('n1'))
+        install(member, 'peer-cert', low.sign('n1'))
         cluster.start()
         for option, sources, words in [
             ('peer-ca', [root.redated(DAY, 900 * DAY)], 'is issued by a CA that is not yet valid'),
@@ -229,7 +229,7 @@ def test_an_expired_ca_validates_no_renewal_and_hides_no_expiry_alarm(run: Run) 
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         member, old = cluster.members[0], Authority(cluster.folder / 'old')
-        give(member, 'peer-ca', old.redated(-9 * DAY, -DAY), cluster.member_ca.redated(-300 * DAY, DAY))
+        install(member, 'peer-ca', old.redated(-9 * DAY, -DAY), cluster.member_ca.redated(-300 * DAY, DAY))
         set_option(member, 'peer-cert', file_of(member, 'tls-cert'))
         cluster.start()
         assert member.alarm('certificate-expired') and member.alarm('certificate-expiring')
@@ -257,7 +257,7 @@ def test_an_expired_chain_to_an_old_root_prevents_no_start(run: Run) -> None:
         cluster.secure()
         middle = Authority(cluster.folder / 'middle', parent=cluster.member_ca)
         middle.chain.insert(0, Authority(cluster.folder / 'old').certify(middle, -9 * DAY, -DAY))
-        give(cluster.members[0], 'peer-cert', middle.sign('n1'))
+        install(cluster.members[0], 'peer-cert', middle.sign('n1'))
         cluster.start()
         assert not cluster.members[0].alarm('peer-certificate-invalid')
 
@@ -280,8 +280,8 @@ def test_a_rejected_renewal_names_the_ca_in_its_chain_that_is_out_of_date(run: R
             middle.chain = [middle.file, extra]
             replace(file, middle.sign('renewed', LOOPBACK))
             await_that(f'it reports "{reason}"', lambda: reload_failed(member, reason))
-            assert name_shown(cluster) == 'n1'
+            assert presented_name(cluster) == 'n1'
         middle.chain = [middle.file]
         renew(member, 'tls-cert', middle.sign('renewed', LOOPBACK))
         await_that('the alarm ends', lambda: not member.status()['active_alarms'])
-        assert name_shown(cluster) == 'renewed'
+        assert presented_name(cluster) == 'renewed'

@@ -8,7 +8,7 @@ import pytest
 from support.asking import await_that
 from support.authority import Authority, replace
 from support.run import Run
-from support.tls import LOOPBACK, TlsCluster, give, renew, set_option
+from support.tls import LOOPBACK, TlsCluster, install, renew, set_option
 
 
 @pytest.mark.smoke
@@ -19,10 +19,10 @@ def test_its_own_certificates_make_a_secure_cluster(run: Run) -> None:
             assert cluster.gavel(f'cert {line} --dir {made}').returncode == 0
         for member in cluster.members:
             for port in 'tls', 'peer':
-                give(member, f'{port}-cert', made / f'members/{member.name}.crt')
-                give(member, f'{port}-key', made / f'members/{member.name}.key')
-            give(member, 'tls-client-ca', made / 'client-ca.crt')
-            give(member, 'peer-ca', made / 'member-ca.crt')
+                install(member, f'{port}-cert', made / f'members/{member.name}.crt')
+                install(member, f'{port}-key', made / f'members/{member.name}.key')
+            install(member, 'tls-client-ca', made / 'client-ca.crt')
+            install(member, 'peer-ca', made / 'member-ca.crt')
             member.start()
         # gavel gets one endpoint without a scheme. The doctor finds the others.
         flags = f'--endpoint 127.0.0.1:{member.port} --ca {made}/member-ca.crt --cert {made}/clients/me.crt'
@@ -67,7 +67,7 @@ def test_a_name_in_the_subject_does_not_count_as_a_host(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         member = cluster.members[0]
-        give(member, 'tls-cert', cluster.member_ca.sign('localhost', LOOPBACK))
+        install(member, 'tls-cert', cluster.member_ca.sign('localhost', LOOPBACK))
         cluster.start()
         assert 'does not name the host' in cluster.gavel(f'status --endpoint localhost:{member.port}').stderr
 
@@ -84,7 +84,7 @@ def test_a_watch_survives_the_rotation_of_its_certificate(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         member, mine, seen = cluster.members[0], cluster.folder / 'mine.pem', cluster.folder / 'seen'
-        give(member, 'tls-client-crl', cluster.client_ca.revoke())
+        install(member, 'tls-client-crl', cluster.client_ca.revoke())
         cluster.start()
         replace(mine, first := cluster.client_ca.sign('watcher'))
         with open(seen, 'w') as output:
@@ -134,7 +134,7 @@ def test_the_doctor_distinguishes_a_mismatch_from_an_outage(run: Run) -> None:
         assert [each['who'] for each in cluster.findings('certificates-differ')] == ['n2']
         cluster.await_advice('tls-next', 'has been tracking clients for only')
         third.stop()
-        give(third, 'tls-cert', cluster.member_ca.sign('n3', 'DNS:gavel3.example'))
+        install(third, 'tls-cert', cluster.member_ca.sign('n3', 'DNS:gavel3.example'))
         assert third.context
         third.context.check_hostname = False
         cluster.start()
@@ -148,7 +148,7 @@ def test_the_doctor_counts_a_client_with_the_certificate_of_a_member(run: Run) -
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         other = Authority(cluster.folder / 'other')
-        give(cluster.members[0], 'peer-ca', cluster.member_ca.file, other.file)
+        install(cluster.members[0], 'peer-ca', cluster.member_ca.file, other.file)
         cluster.start()
         assert cluster.ask_with(cluster.context(other.sign('backup'))).ok
         cluster.await_advice('ca-next', 'from --peer-ca would disconnect backup')

@@ -15,14 +15,14 @@ from e2e.tls.helpers import HEAD, STREAM, read_until
 from support.asking import await_that
 from support.authority import DAY, Authority
 from support.run import Run
-from support.tls import LOOPBACK, TlsCluster, give, read_all, renew
+from support.tls import LOOPBACK, TlsCluster, install, read_all, renew
 
 
 @contextmanager
 def one_member(run: Run, *options: str) -> Iterator[TlsCluster]:
     with TlsCluster(run, 1, options) as cluster:
         cluster.secure()
-        give(cluster.members[0], 'tls-client-crl', cluster.client_ca.revoke())
+        install(cluster.members[0], 'tls-client-crl', cluster.client_ca.revoke())
         cluster.start()
         yield cluster
 

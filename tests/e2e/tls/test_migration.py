@@ -12,7 +12,7 @@ from support.asking import await_that
 from support.authority import Authority, replace
 from support.member import Member
 from support.run import Run
-from support.tls import LOOPBACK, TlsCluster, await_log, give, renew, set_option
+from support.tls import LOOPBACK, TlsCluster, await_log, install, renew, set_option
 
 
 @contextmanager
@@ -87,7 +87,7 @@ def test_a_plaintext_cluster_migrates_to_tls(run: Run) -> None:
             with held_lock(cluster):
                 for member in cluster.members:
                     restart(cluster, member, 'tls', 'require')
-        cluster.expect_whole()
+        cluster.expect_healthy()
         assert cluster.findings('tls-next') == cluster.findings('alarm') == []
 
 
@@ -122,7 +122,7 @@ def test_a_cluster_migrates_to_other_cas(run: Run) -> None:
             for member in cluster.members:
                 renew(member, 'peer-ca', members.file)
                 renew(member, 'tls-client-ca', clients.file)
-        cluster.expect_whole()
+        cluster.expect_healthy()
         assert cluster.findings('ca-next') == cluster.findings('alarm') == []
         assert not cluster.ask_with(cluster.context(old_clients.sign('late'))).status
 
@@ -131,20 +131,20 @@ def test_prefer_tolerates_an_invalid_certificate_and_returns_to_tls(run: Run) ->
     with TlsCluster(run, options=['--peer-tls=prefer']) as cluster:
         cluster.secure()
         first, _, third = cluster.members
-        give(third, 'peer-cert', cluster.member_ca.sign('n3', ends=-60))
+        install(third, 'peer-cert', cluster.member_ca.sign('n3', ends=-60))
         cluster.start()
         cluster.await_advice('tls-next', '--peer-tls require would disconnect n1, n2, n3')
         assert plain_members(first) == ['n3']
         await_log(first, 'its certificate has expired')
         renew(third, 'peer-cert', cluster.member_ca.sign('n3'))
         await_that('nobody speaks plain', lambda: not any(map(plain_members, cluster.members)))
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_prefer_switches_to_tls_when_a_certificate_becomes_valid(run: Run) -> None:
     with TlsCluster(run, options=['--peer-tls=prefer']) as cluster:
         cluster.secure()
-        give(cluster.members[2], 'peer-cert', cluster.member_ca.sign('n3', begins=8))
+        install(cluster.members[2], 'peer-cert', cluster.member_ca.sign('n3', begins=8))
         cluster.start()
         await_log(cluster.members[0], 'its certificate is not yet valid')
         await_that('n3 speaks plain', lambda: plain_members(cluster.members[0]))

@@ -9,10 +9,10 @@ from support.asking import await_that
 from support.authority import Authority, replace
 from support.member import Member
 from support.run import Run
-from support.tls import LOOPBACK, TlsCluster, await_log, file_of, give, renew, set_option
+from support.tls import LOOPBACK, TlsCluster, await_log, file_of, install, renew, set_option
 
 
-def is_in(member: Member) -> bool:
+def is_ready(member: Member) -> bool:
     return member.ask('GET', '/readyz').ok
 
 
@@ -31,7 +31,7 @@ def test_the_peer_port_accepts_only_members(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         stolen = cluster.member_ca.sign('n2')
-        give(cluster.members[0], 'peer-crl', cluster.member_ca.revoke(stolen))
+        install(cluster.members[0], 'peer-crl', cluster.member_ca.revoke(stolen))
         cluster.start()
         for certificate, outcome in [(None, 'CERTIFICATE_REQUIRED'), (cluster.tester, 'UNKNOWN_CA'),
                                      (cluster.member_ca.sign('n2', ends=-60), 'CERTIFICATE_EXPIRED'),
@@ -44,7 +44,7 @@ def test_the_peer_port_accepts_only_members(run: Run) -> None:
 def test_a_member_with_a_key_writes_no_core_dump(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
-        cluster.members[0].leave_the_group_of_root()
+        cluster.members[0].leave_root_group()
         cluster.start()
         assert not cluster.members[0].may_dump_core()
 
@@ -54,7 +54,7 @@ def test_one_ca_for_members_and_clients_needs_peer_names(run: Run) -> None:
         cluster.client_ca = cluster.member_ca
         cluster.tester = cluster.client_ca.sign('tester', LOOPBACK)
         cluster.secure()
-        give(cluster.members[2], 'peer-cert', cluster.member_ca.sign('n3', 'URI:spiffe://example/n3'))
+        install(cluster.members[2], 'peer-cert', cluster.member_ca.sign('n3', 'URI:spiffe://example/n3'))
         cluster.start()
         assert 'BAD_CERTIFICATE' in refusal_at_peer_port(cluster, cluster.tester)
 
@@ -64,19 +64,19 @@ def test_a_certificate_names_the_member_or_its_host(run: Run) -> None:
         cluster.secure()
         first, second, third = cluster.members
         root, below = cluster.member_ca, Authority(cluster.folder / 'below', parent=cluster.member_ca)
-        give(first, 'peer-cert', root.sign('any', LOOPBACK, extension='extendedKeyUsage=serverAuth'))
-        give(second, 'peer-cert', below.sign('x', 'DNS:N2'))
+        install(first, 'peer-cert', root.sign('any', LOOPBACK, extension='extendedKeyUsage=serverAuth'))
+        install(second, 'peer-cert', below.sign('x', 'DNS:N2'))
         cluster.start()
         third.stop()
-        give(third, 'peer-cert', cluster.member_ca.sign('n2', 'IP:127.0.0.2'))
+        install(third, 'peer-cert', cluster.member_ca.sign('n2', 'IP:127.0.0.2'))
         third.start()
         for member in first, third:
             await_log(member, 'its certificate for n2')
             await_log(member, 'does not name the member n3 or its recorded host 127.0.0.1')
         cluster.write('without-n3')
-        assert not is_in(third)
+        assert not is_ready(third)
         renew(third, 'peer-cert', cluster.member_ca.sign('n3'))
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_a_plaintext_member_is_rejected_and_both_sides_log_why(run: Run) -> None:
@@ -91,27 +91,27 @@ def test_a_plaintext_member_is_rejected_and_both_sides_log_why(run: Run) -> None
             await_log(member, 'it uses plaintext, but this member has --peer-tls require')
         await_log(third, 'it uses TLS, but this member has no --peer-cert')
         cluster.write('without-n3')
-        assert not is_in(third)
+        assert not is_ready(third)
 
 
 def test_a_revocation_disconnects_a_member(run: Run) -> None:
     with TlsCluster(run) as cluster:
         cluster.secure()
         for member in cluster.members:
-            give(member, 'peer-crl', cluster.member_ca.revoke())
+            install(member, 'peer-crl', cluster.member_ca.revoke())
         cluster.start()
         *others, third = cluster.members
         revoked = cluster.member_ca.revoke(file_of(third, 'peer-cert'))
         for member in others:
             renew(member, 'peer-crl', revoked)
-        await_that('n3 is out', lambda: not is_in(third))
+        await_that('n3 is out', lambda: not is_ready(third))
         await_log(third, 'it reports that our certificate is revoked')
         cluster.write('without-n3')
         renew(third, 'peer-crl', revoked)
         await_that('it alarms',
                    lambda: has_alarm_with(third, 'peer-certificate-invalid', 'reason', 'is revoked'))
         renew(third, 'peer-cert', cluster.member_ca.sign('n3'))
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_open_connections_survive_an_expiry_and_new_ones_need_a_grace_period(run: Run) -> None:
@@ -122,23 +122,23 @@ def test_open_connections_survive_an_expiry_and_new_ones_need_a_grace_period(run
             set_option(member, 'config', config)
         life, began = 12, time.time()
         for member in cluster.members:
-            give(member, 'peer-cert', cluster.member_ca.sign(member.name, ends=life))
+            install(member, 'peer-cert', cluster.member_ca.sign(member.name, ends=life))
         cluster.start()
         await_that('all have expired', lambda: time.time() > began + life and all(
             each.alarm('certificate-expired') for each in cluster.members))
         for member in cluster.members:
             renew(member, 'peer-ca', cluster.member_ca.file, cluster.member_ca.revoke())
-        cluster.expect_whole()
+        cluster.expect_healthy()
         third = cluster.members[2]
         third.stop()
         third.start()
         await_log(third, 'its certificate has expired')
         cluster.write('without-n3')
-        assert not is_in(third)
+        assert not is_ready(third)
         config.write_text('peer-cert-grace = "72h"')
         for member in cluster.members:
             member.send(signal.SIGHUP)
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_a_member_joins_with_its_peer_certificate(run: Run) -> None:
@@ -147,18 +147,18 @@ def test_a_member_joins_with_its_peer_certificate(run: Run) -> None:
         cluster.start()
         for number in range(5):
             cluster.write(f'large-{number}', 1 << 20)
-        newcomer = cluster.add()
-        cluster.secure_clients(newcomer)
-        set_option(newcomer, 'join', f'https://127.0.0.1:{cluster.members[0].port}')
-        set_option(newcomer, 'join-ca', cluster.member_ca.file)
-        newcomer.start()
-        assert newcomer.wait() == 1 and 'requires a client certificate' in newcomer.log()
-        set_option(newcomer, 'join-ca')
-        cluster.secure_peers(newcomer)
-        newcomer.start()
-        cluster.expect_whole()
-        await_that('it votes', lambda: newcomer.status()['role'] != 'learner')
-        assert cluster.gavel('member rm n4').returncode == 0 and newcomer.wait() == 0
+        joiner = cluster.add()
+        cluster.secure_clients(joiner)
+        set_option(joiner, 'join', f'https://127.0.0.1:{cluster.members[0].port}')
+        set_option(joiner, 'join-ca', cluster.member_ca.file)
+        joiner.start()
+        assert joiner.wait() == 1 and 'requires a client certificate' in joiner.log()
+        set_option(joiner, 'join-ca')
+        cluster.secure_peers(joiner)
+        joiner.start()
+        cluster.expect_healthy()
+        await_that('it votes', lambda: joiner.status()['role'] != 'learner')
+        assert cluster.gavel('member rm n4').returncode == 0 and joiner.wait() == 0
 
 
 def test_a_killed_leader_is_detected_as_down(run: Run) -> None:
@@ -185,25 +185,25 @@ def test_a_reload_rejects_the_certificate_of_another_member(run: Run) -> None:
         cluster.start()
         cluster.members[2].stop()
         cluster.write('by-n1-and-n2')
-        newcomer = cluster.add()
-        cluster.secure_peers(newcomer)
-        give(newcomer, 'peer-cert', cluster.member_ca.sign('other'))
-        newcomer.start()
-        assert newcomer.wait() == 1 and 'does not name the member n4' in newcomer.log()
+        joiner = cluster.add()
+        cluster.secure_peers(joiner)
+        install(joiner, 'peer-cert', cluster.member_ca.sign('other'))
+        joiner.start()
+        assert joiner.wait() == 1 and 'does not name the member n4' in joiner.log()
 
 
 def test_a_new_recorded_host_disconnects_no_member_and_a_new_member_can_join(run: Run) -> None:
     with TlsCluster(run) as cluster:
         for member in cluster.members:
             cluster.secure_peers(member)
-            give(member, 'peer-cert', cluster.member_ca.sign('host', LOOPBACK))
+            install(member, 'peer-cert', cluster.member_ca.sign('host', LOOPBACK))
         cluster.start()
         for member in cluster.members:
             address = f'localhost:{member.peer_port}'
             assert cluster.gavel(f'member update {member.name} --peer-address {address}').returncode == 0
             await_that('it alarms', lambda: has_alarm_with(member, 'peer-certificate-invalid', 'reason',
                                                            'or its recorded host localhost'))
-        cluster.expect_whole()
+        cluster.expect_healthy()
         for member in cluster.members:
             renew(member, 'peer-cert', cluster.member_ca.sign('host', 'DNS:localhost'))
         for member in cluster.members:

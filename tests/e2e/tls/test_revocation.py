@@ -8,7 +8,8 @@ from e2e.tls.helpers import STREAM, has_alarm_with, read_until, reload_failed
 from support.asking import await_that
 from support.authority import DAY, Authority, replace
 from support.run import Run
-from support.tls import LOOPBACK, TlsCluster, expect_refused_start, file_of, give, read_all, renew, set_option
+from support.tls import (LOOPBACK, TlsCluster, expect_refused_start, file_of, install, read_all, renew,
+                         set_option)
 
 
 def passes(cluster: TlsCluster, certificate: Path) -> bool:
@@ -32,7 +33,7 @@ def test_a_list_of_either_port_applies_to_both(run: Run) -> None:
             for option in 'peer-crl', 'tls-client-crl':
                 cluster.stop()
                 set_option(member, 'peer-crl')
-                give(member, option, *lists)
+                install(member, option, *lists)
                 cluster.start()
                 assert not any(passes(cluster, each) for each in stolen), (one_ca, option)
 
@@ -43,7 +44,7 @@ def test_a_ca_stays_revoked_when_those_below_it_are_trusted(run: Run) -> None:
         root = cluster.client_ca
         middle = Authority(cluster.folder / 'middle', parent=root)
         low = Authority(cluster.folder / 'low', parent=middle)
-        give(cluster.members[0], 'tls-client-ca', root.file, middle.file, low.file)
+        install(cluster.members[0], 'tls-client-ca', root.file, middle.file, low.file)
         cluster.start()
         assert passes(cluster, certificate := low.sign('client'))
         renew(cluster.members[0], 'tls-client-ca', root.file, middle.file, low.file, root.revoke(middle.file))
@@ -57,7 +58,7 @@ def test_an_old_list_revokes_nothing_of_a_new_ca_with_its_name(run: Run) -> None
         new.sign('first')
         # Both certificates are the second that their CAs sign, so they have the same serial number.
         stolen, issuing = old.sign('stolen'), Authority(cluster.folder / 'issuing', parent=new)
-        give(cluster.members[0], 'tls-client-ca', old.file, new.file, issuing.file, old.revoke(stolen))
+        install(cluster.members[0], 'tls-client-ca', old.file, new.file, issuing.file, old.revoke(stolen))
         cluster.start()
         assert passes(cluster, issuing.sign('client')) and not passes(cluster, stolen)
         for trusted in new, issuing:
@@ -70,8 +71,8 @@ def test_an_alarm_names_the_file_of_an_overdue_or_untrusted_list(run: Run) -> No
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         member = cluster.members[0]
-        give(member, 'peer-crl', Authority(cluster.folder / 'other').revoke())
-        give(member, 'peer-ca', cluster.member_ca.file, cluster.member_ca.revoke(due=-DAY))
+        install(member, 'peer-crl', Authority(cluster.folder / 'other').revoke())
+        install(member, 'peer-ca', cluster.member_ca.file, cluster.member_ca.revoke(due=-DAY))
         cluster.start()
         await_that('it alarms', lambda: has_alarm_with(member, 'crl-overdue', 'file', '(--peer-ca)')
                    and has_alarm_with(member, 'crl-untrusted', 'file', '(--peer-crl)'))
@@ -81,7 +82,7 @@ def test_a_reload_rejects_a_forged_list_and_a_revoked_certificate(run: Run) -> N
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         member, stolen = cluster.members[0], cluster.member_ca.sign('n1')
-        give(member, 'tls-client-crl', cluster.member_ca.revoke(stolen))
+        install(member, 'tls-client-crl', cluster.member_ca.revoke(stolen))
         cluster.start()
         replace(file_of(member, 'tls-client-crl'), Authority(cluster.folder / 'forger', 'member-ca').revoke())
         replace(file_of(member, 'peer-cert'), stolen)
@@ -94,7 +95,7 @@ def test_a_new_list_applies_despite_a_stray_one_and_to_a_certificate_reloaded_wi
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         member, stolen = cluster.members[0], cluster.member_ca.sign('n1')
-        give(member, 'peer-crl', cluster.member_ca.revoke())
+        install(member, 'peer-crl', cluster.member_ca.revoke())
         cluster.start()
         namesake = Authority(cluster.folder / 'old', 'member-ca')
         lists = namesake.revoke(), cluster.member_ca.revoke(stolen)
@@ -111,7 +112,7 @@ def test_a_forged_list_of_the_other_port_prevents_a_start(run: Run) -> None:
         cluster.secure()
         member, forged = cluster.members[0], Authority(cluster.folder / 'forger', 'client-ca').revoke()
         for option in 'peer-crl', 'tls-client-crl':
-            give(member, option, forged)
+            install(member, option, forged)
             expect_refused_start(member, 'is not signed by its CA')
 
 
@@ -119,8 +120,8 @@ def test_a_revoked_certificate_replaces_no_expired_one(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         member, stolen = cluster.members[0], cluster.member_ca.sign('n1', LOOPBACK)
-        give(member, 'peer-crl', cluster.member_ca.revoke(stolen))
-        give(member, 'tls-cert', cluster.member_ca.sign('n1', LOOPBACK, ends=-60))
+        install(member, 'peer-crl', cluster.member_ca.revoke(stolen))
+        install(member, 'tls-cert', cluster.member_ca.sign('n1', LOOPBACK, ends=-60))
         assert member.context
         member.context.check_hostname, member.context.verify_mode = False, ssl.CERT_NONE
         cluster.start()
@@ -134,8 +135,8 @@ def test_a_list_applies_to_the_cas_of_the_other_port(run: Run) -> None:
         member, root = cluster.members[0], cluster.client_ca
         middle = Authority(cluster.folder / 'middle', parent=root)
         low = Authority(cluster.folder / 'low', parent=middle)
-        give(member, 'tls-client-ca', root.file, middle.file, low.file)
-        give(member, 'peer-crl', root.revoke(middle.file))
+        install(member, 'tls-client-ca', root.file, middle.file, low.file)
+        install(member, 'peer-crl', root.revoke(middle.file))
         cluster.start()
         assert not passes(cluster, low.sign('client'))
 
@@ -146,7 +147,7 @@ def test_no_other_certificate_of_a_ca_hides_its_revocation(run: Run) -> None:
         member, root = cluster.members[0], cluster.client_ca
         middle = Authority(cluster.folder / 'middle', parent=root)
         twin, low = root.certify(middle, -9 * DAY, -DAY), Authority(cluster.folder / 'low', parent=middle)
-        give(member, 'tls-client-crl', root.revoke(middle.file))
+        install(member, 'tls-client-crl', root.revoke(middle.file))
         cluster.start()
         for files in permutations([twin, middle.file]):
             renew(member, 'tls-client-ca', root.file, *files, low.file)
@@ -159,7 +160,7 @@ def test_an_expired_ca_in_its_chain_keeps_no_revoked_client_connected(run: Run) 
         member, root = cluster.members[0], cluster.client_ca
         middle = Authority(cluster.folder / 'middle', parent=root)
         middle.chain.insert(0, root.certify(middle, -9 * DAY, -DAY))
-        give(member, 'tls-client-crl', root.revoke())
+        install(member, 'tls-client-crl', root.revoke())
         cluster.start()
         with cluster.dial(cluster.context(middle.sign('client'))) as thief:
             thief.sendall(STREAM)
@@ -175,8 +176,8 @@ def test_a_reissued_root_keeps_its_revocations(run: Run) -> None:
         member, root = cluster.members[0], cluster.client_ca
         middle = Authority(cluster.folder / 'middle', parent=root)
         bound = root.certify(middle, -DAY, 99 * DAY, 'authorityKeyIdentifier=keyid,issuer:always')
-        give(member, 'tls-client-ca', root.redated(-DAY, 900 * DAY), bound)
-        give(member, 'tls-client-crl', root.revoke())
+        install(member, 'tls-client-ca', root.redated(-DAY, 900 * DAY), bound)
+        install(member, 'tls-client-crl', root.revoke())
         cluster.start()
         assert passes(cluster, certificate := middle.sign('client'))
         renew(member, 'tls-client-crl', root.revoke(bound))
@@ -189,8 +190,8 @@ def test_a_ca_file_alone_does_not_revoke_the_member(run: Run) -> None:
         member, root = cluster.members[0], cluster.member_ca
         middle = Authority(cluster.folder / 'middle', parent=root)
         superseded = root.certify(middle, -DAY, 99 * DAY)
-        give(member, 'peer-cert', middle.sign('n1'))
-        give(member, 'peer-crl', root.revoke(superseded))
+        install(member, 'peer-cert', middle.sign('n1'))
+        install(member, 'peer-crl', root.revoke(superseded))
         cluster.start()
         middle.chain.append(superseded)
         renew(member, 'peer-cert', middle.sign('n1'))
@@ -204,8 +205,8 @@ def test_the_list_of_a_ca_with_the_same_name_does_not_hide_a_forged_one(run: Run
         cluster.secure()
         member, old = cluster.members[0], cluster.client_ca
         new, forger = (Authority(cluster.folder / each, 'client-ca') for each in ('new', 'forger'))
-        give(member, 'tls-client-ca', old.file, new.file)
-        give(member, 'tls-client-crl', old.revoke(), new.revoke(stolen := new.sign('stolen')))
+        install(member, 'tls-client-ca', old.file, new.file)
+        install(member, 'tls-client-crl', old.revoke(), new.revoke(stolen := new.sign('stolen')))
         cluster.start()
         replace(file_of(member, 'tls-client-crl'), old.revoke(), forger.revoke())
         await_that('it alarms', lambda: reload_failed(member, 'is not signed by its CA'))
@@ -216,8 +217,8 @@ def test_a_start_accepts_the_list_of_a_ca_that_only_the_client_port_still_trusts
     with TlsCluster(run, 1) as cluster:
         cluster.secure()
         member, old = cluster.members[0], Authority(cluster.folder / 'old', 'member-ca')
-        give(member, 'tls-client-ca', cluster.client_ca.file, old.file)
-        give(member, 'peer-crl', old.revoke())
+        install(member, 'tls-client-ca', cluster.client_ca.file, old.file)
+        install(member, 'peer-crl', old.revoke())
         cluster.start()
         assert member.status()['active_alarms'] == []
 
@@ -227,7 +228,7 @@ def test_the_certificate_of_the_client_port_is_checked_against_every_list(run: R
         cluster.secure()
         member = cluster.members[0]
         stolen = {each: each.sign('web', LOOPBACK) for each in (cluster.client_ca, cluster.member_ca)}
-        give(member, 'tls-client-crl', *(each.revoke(stolen[each]) for each in stolen))
+        install(member, 'tls-client-crl', *(each.revoke(stolen[each]) for each in stolen))
         cluster.start()
         for certificate in stolen.values():
             replace(file_of(member, 'tls-cert'), certificate)

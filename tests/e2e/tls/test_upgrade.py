@@ -14,5 +14,5 @@ def test_prefer_works_together_with_the_released_binary(run: Run) -> None:
             cluster.secure_peers(member)
             set_option(member, 'peer-tls', 'prefer')
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
         await_that('only n3 speaks plain', lambda: [plain_members(each) for each in newer] == [['n3']] * 2)

@@ -10,7 +10,7 @@ from support.run import Run
 NEW_KEY = '-newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc'
 
 
-class Workshop:
+class CertFolder:
     def __init__(self, run: Run) -> None:
         self.gavel = run.programs / 'gavel'
         self.scratch = tempfile.TemporaryDirectory()

@@ -6,7 +6,7 @@ from e2e.upgrades.usage import call
 from support.member import Member
 
 # These fields depend on the clock or the leader, not on the stored state.
-PASSING = {'expires_in', 'held_for', 'leader_start'}
+VOLATILE = {'expires_in', 'held_for', 'leader_start'}
 
 
 def listed(member: Member, target: str, field: str) -> list[Any]:
@@ -22,7 +22,7 @@ def history_of(member: Member, key: str) -> list[Any]:
     return listed(member, f'history?key={quote(key)}', 'changes')
 
 
-def told_by(member: Member) -> dict[str, Any]:
+def read_state(member: Member) -> dict[str, Any]:
     told = {each: listed(member, each, each) for each in ('sessions', 'schemas', 'quotas')}
     told['keys'] = listed(member, 'config', 'items')
     told['locks'] = [{**call(member, 'GET', f'locks/{quote(each["name"])}'), 'revision': 0}
@@ -35,7 +35,7 @@ def told_by(member: Member) -> dict[str, Any]:
 def expect_kept(before: Any, now: Any, place: str = '') -> None:
     """Asserts that `now` has everything in `before`. Responses may gain fields."""
     if isinstance(before, dict):
-        for field in before.keys() - PASSING:
+        for field in before.keys() - VOLATILE:
             assert field in now, f'{place}.{field} is gone'
             expect_kept(before[field], now[field], f'{place}.{field}')
     elif isinstance(before, list):

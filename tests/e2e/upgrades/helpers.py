@@ -1,15 +1,15 @@
 """Several upgrade tests share these helpers."""
 from typing import Any
 
-from e2e.upgrades.answers import history_of, told_by
-from e2e.upgrades.usage import change_program, let_lead, start, use_everything
+from e2e.upgrades.answers import history_of, read_state
+from e2e.upgrades.usage import change_binary, make_leader, start, use_everything
 from support.cluster import Cluster
 from support.levels import NEWEST, gaveld_of
 from support.member import Member
 
 
-def with_past(member: Member) -> dict[str, Any]:
-    told = told_by(member)
+def read_with_history(member: Member) -> dict[str, Any]:
+    told = read_state(member)
     return {**told, 'past': [history_of(member, each['key']) for each in told['keys'][:10]]}
 
 
@@ -17,15 +17,15 @@ def refusal_by(level: int) -> str:
     return f'written at format level {NEWEST}, but this gaveld knows level {level}'
 
 
-def upgrade_programs(cluster: Cluster) -> None:
+def upgrade_binaries(cluster: Cluster) -> None:
     """Bootstraps with the first release and restarts with this build. The cluster stays at level 1."""
     start(cluster, *len(cluster.members) * [gaveld_of(1)])
     use_everything(cluster, cluster.members[0])
     for member in cluster.members:
-        change_program(cluster, member, cluster.run.programs / 'gaveld')
+        change_binary(cluster, member, cluster.run.programs / 'gaveld')
 
 
-def expect_refusal_of_the_release(member: Member, level: int = 1) -> None:
+def expect_release_rejects(member: Member, level: int = 1) -> None:
     new, member.gaveld = member.gaveld, gaveld_of(level)
     before = len(member.log())
     member.start()
@@ -43,5 +43,5 @@ def move_apart(cluster: Cluster) -> None:
         member.stop()
         member.peer_port = cluster.make_member().peer_port
     cluster.members[1].start()
-    let_lead(cluster.members[0])
+    make_leader(cluster.members[0])
     cluster.start()

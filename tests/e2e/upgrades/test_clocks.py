@@ -5,7 +5,7 @@ from datetime import datetime
 from pathlib import Path
 
 from e2e.upgrades.answers import history_of
-from e2e.upgrades.usage import await_level, call, change_program, expect_one_state, let_lead, start
+from e2e.upgrades.usage import await_level, call, change_binary, expect_one_state, make_leader, start
 from support.asking import await_that
 from support.cluster import Cluster
 from support.levels import NEWEST, gaveld_of
@@ -69,12 +69,12 @@ def try_every_error(cluster: Cluster, level: int, from_the_start: bool) -> None:
     await_level(cluster, level)
     witness = Witness(leader)
     for error in ERRORS:
-        let_lead(leader)
+        make_leader(leader)
         set_clock(leader, error)
         for is_restarted in [False, True][:1 + from_the_start]:
             if is_restarted:
-                change_program(cluster, leader, leader.gaveld)
-                let_lead(leader)
+                change_binary(cluster, leader, leader.gaveld)
+                make_leader(leader)
             witness.expect_untouched(leader)
             witness.expect_right_dates(leader)
         set_clock(leader, 0)
@@ -93,7 +93,7 @@ def test_a_wrong_clock_does_no_harm_at_level_1_among_new_binaries(run: Run) -> N
         set_clock(cluster.members[0], 0)
         start(cluster, *3 * [gaveld_of(1)])
         for member in cluster.members:
-            change_program(cluster, member, run.programs / 'gaveld')
+            change_binary(cluster, member, run.programs / 'gaveld')
         try_every_error(cluster, 1, from_the_start=True)
 
 
@@ -120,7 +120,7 @@ def test_a_member_whose_clock_stood_still_while_it_was_offline_records_no_wrong_
         silent.stop()
         away.start()
         assert away.serves()
-        let_lead(away)
+        make_leader(away)
         witness.expect_right_dates(away)
 
 

@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 import pytest
 
 from e2e.upgrades.answers import expect_kept
-from e2e.upgrades.helpers import with_past
+from e2e.upgrades.helpers import read_with_history
 from e2e.upgrades.usage import expect_one_state, start, use_everything
 from support.cluster import Cluster
 from support.levels import gaveld_of
@@ -28,11 +28,11 @@ def upgrade_all(cluster: Cluster) -> None:
 
 
 def expect_to_open_whole(cluster: Cluster, end: Callable[[Cluster], None]) -> None:
-    before = with_past(cluster.members[0])
+    before = read_with_history(cluster.members[0])
     end(cluster)
     upgrade_all(cluster)
     for member in cluster.members:
-        expect_kept(before, with_past(member), member.name)
+        expect_kept(before, read_with_history(member), member.name)
     use_everything(cluster, cluster.members[0])
     expect_one_state(cluster)
 
@@ -78,7 +78,7 @@ def test_a_directory_whose_first_start_was_interrupted_opens_intact(run: Run) ->
                 break
             print(end=f' {call}', flush=True)
             upgrade_all(cluster)
-            cluster.expect_whole()
+            cluster.expect_healthy()
     print()
     assert call > 10, 'the seam does not see the calls'
 

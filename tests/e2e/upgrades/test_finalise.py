@@ -3,10 +3,10 @@ import json
 import signal
 import subprocess
 
-from e2e.upgrades.answers import expect_kept, told_by
-from e2e.upgrades.helpers import expect_refusal_of_the_release, move_apart, upgrade_programs
-from e2e.upgrades.usage import (await_level, call, change_program, expect_one_state, finalise_upgrade, gavel,
-                                let_sessions_lapse, start, start_at_level, use_everything)
+from e2e.upgrades.answers import expect_kept, read_state
+from e2e.upgrades.helpers import expect_release_rejects, move_apart, upgrade_binaries
+from e2e.upgrades.usage import (await_level, call, change_binary, expect_one_state, finalise_upgrade, gavel,
+                                let_sessions_expire, start, start_at_level, use_everything)
 from support.asking import await_that
 from support.cluster import Cluster
 from support.levels import NEWEST, RELEASES, gaveld_of
@@ -18,10 +18,10 @@ def test_an_operator_is_guided_through_each_step_and_all_data_is_kept(run: Run) 
         start(cluster, *3 * [gaveld_of(1)])
         first, *others = cluster.members
         use_everything(cluster, first)
-        before = told_by(first)
+        before = read_state(first)
         assert 'support only format level 1' in gavel(cluster, 'upgrade', code=125)
 
-        change_program(cluster, first, run.programs / 'gaveld')
+        change_binary(cluster, first, run.programs / 'gaveld')
         await_that('the quiet state is compared', lambda: first.status()['compared'] > 0)
         assert f'n2, n3: its version does not support format level {NEWEST}' in gavel(cluster, 'doctor')
         new, old = (line.split()[9:] for line in gavel(cluster, 'status').splitlines()[1:3])
@@ -31,7 +31,7 @@ def test_an_operator_is_guided_through_each_step_and_all_data_is_kept(run: Run) 
         assert 'needs-level' in refusal, refusal
 
         for member in others:
-            change_program(cluster, member, run.programs / 'gaveld')
+            change_binary(cluster, member, run.programs / 'gaveld')
         await_that('the rise is recalled', lambda: first.alarm('upgrade-available'))
         await_that('all are compared', lambda: all(each.status()['compared'] for each in cluster.members))
         assert 'Run gavel upgrade' in gavel(cluster, 'doctor')
@@ -48,14 +48,14 @@ def test_an_operator_is_guided_through_each_step_and_all_data_is_kept(run: Run) 
         await_that('the rise is logged', lambda: f'format_level={NEWEST}' in first.log())
         assert 'already at format level' in gavel(cluster, 'upgrade')
         await_that('no alarm is left', lambda: not any(each.status()['alarms'] for each in cluster.members))
-        expect_kept(before, told_by(first))
+        expect_kept(before, read_state(first))
         assert not any('malformed' in each.log() for each in cluster.members)
         for member, end in zip(cluster.members, [signal.SIGKILL, signal.SIGTERM, signal.SIGKILL]):
             use_everything(cluster, member)
             member.stop(end)
-            expect_refusal_of_the_release(member)
+            expect_release_rejects(member)
             cluster.start()
-        let_sessions_lapse(first)
+        let_sessions_expire(first)
         expect_one_state(cluster)
 
 
@@ -65,18 +65,18 @@ def test_the_latest_release_blocks_the_upgrade_and_is_refused_after_it(run: Run)
         start_at_level(cluster, level)
         *others, last = cluster.members
         for member in others:
-            change_program(cluster, member, run.programs / 'gaveld')
+            change_binary(cluster, member, run.programs / 'gaveld')
         await_that('n3 has reported', lambda: all(
             call(each, 'GET', 'members/3')['newest_level'] == level for each in others))
         refusal = gavel(cluster, 'upgrade', code=125)
         assert refusal.count(f'supports only format levels up to {level}') == 1, refusal
         assert [each.status()['marked_level'] for each in cluster.members] == 3 * [level]
 
-        change_program(cluster, last, run.programs / 'gaveld')
+        change_binary(cluster, last, run.programs / 'gaveld')
         finalise_upgrade(cluster, level)
 
         last.kill()
-        expect_refusal_of_the_release(last, level)
+        expect_release_rejects(last, level)
         cluster.start()
         expect_one_state(cluster)
         joining = cluster.add()
@@ -87,7 +87,7 @@ def test_the_latest_release_blocks_the_upgrade_and_is_refused_after_it(run: Run)
 
 def test_no_upgrade_begins_while_a_member_has_just_been_rolled_back(run: Run) -> None:
     with Cluster(run) as cluster:
-        upgrade_programs(cluster)
+        upgrade_binaries(cluster)
         first, _, last = cluster.members
         assert 'can be upgraded' in gavel(cluster, 'upgrade', '--dry-run')
         last.stop()
@@ -104,29 +104,29 @@ def test_a_new_cluster_reaches_the_newest_level_unless_an_initial_member_runs_th
             assert [each.status()['format_level'] for each in cluster.members] == size * [NEWEST]
     with Cluster(run) as cluster:
         start(cluster, run.programs / 'gaveld', run.programs / 'gaveld', gaveld_of(1))
-        change_program(cluster, cluster.members[2], run.programs / 'gaveld')
+        change_binary(cluster, cluster.members[2], run.programs / 'gaveld')
         await_that('the rise is recalled', lambda: cluster.members[0].alarm('upgrade-available'))
-        change_program(cluster, cluster.members[0], gaveld_of(1))
+        change_binary(cluster, cluster.members[0], gaveld_of(1))
         expect_one_state(cluster)
 
 
 def test_only_a_member_that_supports_the_level_joins_by_log_or_by_snapshot(run: Run) -> None:
     with Cluster(run, options=['--log-map-size=16MiB']) as cluster:
-        upgrade_programs(cluster)
+        upgrade_binaries(cluster)
         gavel(cluster, 'upgrade')
         for fillers in 0, 40:
             for _ in range(fillers):
                 cluster.write('filler', 500_000)
-            newcomer = cluster.add()
-            newcomer.gaveld = gaveld_of(1)
-            newcomer.start()
-            assert newcomer.wait() == 1
-            assert "does not support the cluster's format level" in newcomer.log()
-            newcomer.gaveld = run.programs / 'gaveld'
+            joiner = cluster.add()
+            joiner.gaveld = gaveld_of(1)
+            joiner.start()
+            assert joiner.wait() == 1
+            assert "does not support the cluster's format level" in joiner.log()
+            joiner.gaveld = run.programs / 'gaveld'
             cluster.start()
-            assert ('installed a snapshot' in newcomer.log()) == bool(fillers)
-            newcomer.kill()
-            expect_refusal_of_the_release(newcomer)
+            assert ('installed a snapshot' in joiner.log()) == bool(fillers)
+            joiner.kill()
+            expect_release_rejects(joiner)
             cluster.start()
             expect_one_state(cluster)
 
@@ -148,7 +148,7 @@ def test_the_release_learns_that_it_was_removed_during_the_upgrade(run: Run) -> 
 
 def test_a_recovered_cluster_has_the_level_of_its_state(run: Run) -> None:
     with Cluster(run) as cluster:
-        upgrade_programs(cluster)
+        upgrade_binaries(cluster)
         first = cluster.members[0]
         files = [cluster.folder / 'level-1', cluster.folder / 'newest']
         files[0].write_bytes(first.ask('GET', '/v1/backup').body)
@@ -172,7 +172,7 @@ def test_a_recovered_cluster_has_the_level_of_its_state(run: Run) -> None:
                 member.start()
                 assert member.serves()
             else:
-                expect_refusal_of_the_release(member)
+                expect_release_rejects(member)
         member = cluster.make_member()
         assert cluster.recover([first.directory], member)[0] == 0
         member.start()
@@ -182,7 +182,7 @@ def test_a_recovered_cluster_has_the_level_of_its_state(run: Run) -> None:
 
 def test_recover_reads_directories_of_both_levels_together(run: Run) -> None:
     with Cluster(run, 5) as cluster:
-        upgrade_programs(cluster)
+        upgrade_binaries(cluster)
         first, second, *_ = cluster.members
         second.stop()
         older = cluster.folder / 'older'
@@ -204,10 +204,10 @@ def test_a_member_is_found_and_claimed_at_the_address_that_an_operator_records(r
         await_level(cluster, NEWEST)
         first = cluster.members[0]
         mistyped = cluster.make_member()
-        newcomer = cluster.make_member()
-        gavel(cluster, 'member', 'add', newcomer.name, f'--peer-address=127.0.0.1:{mistyped.peer_port}')
+        joiner = cluster.make_member()
+        gavel(cluster, 'member', 'add', joiner.name, f'--peer-address=127.0.0.1:{mistyped.peer_port}')
         since = first.status()['applied']
-        address = f'127.0.0.1:{newcomer.peer_port}'
+        address = f'127.0.0.1:{joiner.peer_port}'
 
         said = gavel(cluster, 'member', 'update', '4', f'--peer-address={address}')
         assert f'recorded {address} for member 4' in said
@@ -216,10 +216,10 @@ def test_a_member_is_found_and_claimed_at_the_address_that_an_operator_records(r
         assert told['peer_address'] == told['recorded_address'] == address, told
         events = call(first, 'GET', f'watch?members=true&since={since}&wait=5s')['events']
         assert (events[-1]['change'], events[-1]['peer_address']) == ('moved', address), events
-        newcomer.options.append(f'--join=http://127.0.0.1:{first.port}')
-        cluster.members.append(newcomer)
+        joiner.options.append(f'--join=http://127.0.0.1:{first.port}')
+        cluster.members.append(joiner)
         cluster.start()
-        assert newcomer.status()['member_id'] == 4
+        assert joiner.status()['member_id'] == 4
         expect_one_state(cluster)
 
 

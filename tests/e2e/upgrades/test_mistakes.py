@@ -2,8 +2,8 @@
 import itertools
 import signal
 
-from e2e.upgrades.helpers import expect_refusal_of_the_release, move_apart, refusal_by, upgrade_programs
-from e2e.upgrades.usage import await_level, call, change_program, expect_one_state, gavel, let_lead, start
+from e2e.upgrades.helpers import expect_release_rejects, move_apart, refusal_by, upgrade_binaries
+from e2e.upgrades.usage import await_level, call, change_binary, expect_one_state, gavel, make_leader, start
 from support.asking import await_that
 from support.cluster import Cluster
 from support.levels import NEWEST, gaveld_of
@@ -12,7 +12,7 @@ from support.run import Run
 
 def test_an_upgrade_resumes_after_all_members_die_during_it(run: Run) -> None:
     with Cluster(run) as cluster:
-        upgrade_programs(cluster)
+        upgrade_binaries(cluster)
         first = cluster.members[0]
         connection = first.connect()
         connection.request('POST', '/v1/upgrade')
@@ -20,7 +20,7 @@ def test_an_upgrade_resumes_after_all_members_die_during_it(run: Run) -> None:
             assert first.runs()
         cluster.stop(signal.SIGKILL)
         connection.close()
-        expect_refusal_of_the_release(first)
+        expect_release_rejects(first)
         cluster.start()
         await_level(cluster, NEWEST)
         expect_one_state(cluster)
@@ -31,8 +31,8 @@ def test_after_a_crash_during_the_marking_the_release_serves_or_reports_the_leve
         with Cluster(run, seam=True) as cluster:
             start(cluster, run.programs / 'gaveld', run.programs / 'gaveld', gaveld_of(1))
             first, _, last = cluster.members
-            change_program(cluster, last, first.gaveld)
-            let_lead(first)
+            change_binary(cluster, last, first.gaveld)
+            make_leader(first)
             last.seam.arm(calls, 'kill')
             connection = first.connect()
             connection.request('POST', '/v1/upgrade')
@@ -60,9 +60,9 @@ def test_after_a_crash_during_the_marking_the_release_serves_or_reports_the_leve
 
 def test_an_upgrade_waits_for_disk_space_and_the_cluster_serves_meanwhile(run: Run) -> None:
     with Cluster(run, seam=True) as cluster:
-        upgrade_programs(cluster)
+        upgrade_binaries(cluster)
         first, _, last = cluster.members
-        let_lead(first)
+        make_leader(first)
         last.seam.set_full(True)
         first.ask('POST', '/v1/upgrade')
         cluster.write('k')
@@ -75,17 +75,17 @@ def test_an_upgrade_waits_for_disk_space_and_the_cluster_serves_meanwhile(run: R
 
 def test_an_upgrade_completes_although_the_leader_cannot_reach_one_member(run: Run) -> None:
     with Cluster(run) as cluster:
-        upgrade_programs(cluster)
+        upgrade_binaries(cluster)
         first, second, _ = cluster.members
         move_apart(cluster)
-        let_lead(second)
+        make_leader(second)
         assert call(first, 'POST', 'upgrade')['from_level'] == 1
         assert second.status()['role'] == 'leader'
 
 
 def test_unreachable_members_are_named_even_without_a_leader(run: Run) -> None:
     with Cluster(run, options=['--request-timeout=3s']) as cluster:
-        upgrade_programs(cluster)
+        upgrade_binaries(cluster)
         for member in cluster.members[1:]:
             member.stop()
         del cluster.members[1:]

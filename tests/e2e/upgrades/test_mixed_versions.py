@@ -6,7 +6,7 @@ from itertools import permutations
 from pathlib import Path
 from typing import Any
 
-from e2e.upgrades.usage import (await_level, call, expect_one_state, gavel, let_lead, let_sessions_lapse,
+from e2e.upgrades.usage import (await_level, call, expect_one_state, gavel, let_sessions_expire, make_leader,
                                 start, start_at_level, use_everything)
 from support.asking import await_that
 from support.cluster import Cluster
@@ -41,10 +41,10 @@ def test_either_binary_can_lead_and_execute_every_kind_of_command(run: Run) -> N
         with Cluster(run) as cluster:
             start(cluster, leading, leading, following)
             await_level(cluster, level)
-            let_lead(cluster.members[0])
+            make_leader(cluster.members[0])
             for member in cluster.members:
                 use_everything(cluster, member)
-            let_sessions_lapse(cluster.members[2])
+            let_sessions_expire(cluster.members[2])
             expect_one_state(cluster)
 
 
@@ -56,11 +56,11 @@ def test_a_member_joins_and_leaves_a_cluster_of_the_other_binary(run: Run) -> No
             start(cluster, *3 * [founding])
             first, _, leaving = cluster.members
             use_everything(cluster, first)
-            newcomer = cluster.add()
+            joiner = cluster.add()
             start(cluster, *3 * [founding], joining)
-            await_that('the newcomer votes', lambda: newcomer.status()['role'] != 'learner')
-            let_lead(newcomer)
-            for member, teller in (leaving, newcomer), (newcomer, first):
+            await_that('the newcomer votes', lambda: joiner.status()['role'] != 'learner')
+            make_leader(joiner)
+            for member, teller in (leaving, joiner), (joiner, first):
                 use_everything(cluster, member)
                 expect_one_state(cluster)
                 teller.delete(f'/v1/members/{member.status()["member_id"]}?force=true')

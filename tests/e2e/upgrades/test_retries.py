@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from itertools import permutations
 
 from e2e.upgrades.answers import history_of
-from e2e.upgrades.usage import (JSON, await_level, call, change_program, expect_one_state, finalise_upgrade,
+from e2e.upgrades.usage import (JSON, await_level, call, change_binary, expect_one_state, finalise_upgrade,
                                 start, start_at_level)
 from support.asking import Answer
 from support.cluster import Cluster
@@ -71,7 +71,7 @@ def upgrade(cluster: Cluster, level: int) -> None:
     program = cluster.run.programs / 'gaveld'
     for member in cluster.members:
         if member.gaveld != program:
-            change_program(cluster, member, program)
+            change_binary(cluster, member, program)
     finalise_upgrade(cluster, level)
 
 

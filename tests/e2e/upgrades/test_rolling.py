@@ -10,10 +10,10 @@ from pathlib import Path
 import pytest
 
 from e2e.upgrades.answers import listed
-from e2e.upgrades.usage import change_program, expect_one_state, finalise_upgrade, start_at_level
+from e2e.upgrades.usage import change_binary, expect_one_state, finalise_upgrade, start_at_level
 from support.asking import Answer, ask, await_that
 from support.cluster import Cluster
-from support.history import Operation, flaw_in, operations_of
+from support.history import Operation, find_violation, operations_of
 from support.levels import LEVELS, RELEASES, USUALLY_BUILT, gaveld_of
 from support.run import Run
 
@@ -83,7 +83,7 @@ def upgrade(run: Run, order: tuple[int, ...], level: int) -> list[float]:
         def change_all_to(program: Path) -> float:
             before = len(load.waits)
             for member in (places[each] for each in order):
-                change_program(cluster, member, program)
+                change_binary(cluster, member, program)
                 let_all_be_served()
             return max(load.waits[before:], default=0)
 
@@ -103,7 +103,7 @@ def upgrade(run: Run, order: tuple[int, ...], level: int) -> list[float]:
             kept = listed(member, 'config?prefix=made/&limit=1000', 'items')
             assert {each['key'] for each in kept} == set(load.made), member.name
         for history in load.histories:
-            assert not flaw_in(history), flaw_in(history)
+            assert not find_violation(history), find_violation(history)
         expect_one_state(cluster)
         print(f'  level {level}, order {order}: {len(load.waits):,} requests;',
               'the longest forth, back, forth and rise:',

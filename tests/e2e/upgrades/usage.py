@@ -25,13 +25,13 @@ def call(member: Member, method: str, target: str, body: object = None, status: 
     return answer.json() if answer.body else None
 
 
-def let_lead(member: Member) -> None:
+def make_leader(member: Member) -> None:
     wish = json.dumps({'member_id': member.status()['member_id']}).encode()
     await_that(f'{member.name} leads', lambda: member.ask('POST', '/v1/leader', wish, JSON).ok)
     assert member.status()['role'] == 'leader'
 
 
-def change_program(cluster: Cluster, member: Member, program: Path) -> None:
+def change_binary(cluster: Cluster, member: Member, program: Path) -> None:
     assert member.stop() == 0
     member.gaveld = program
     cluster.start()
@@ -96,7 +96,7 @@ def use_everything(cluster: Cluster, member: Member) -> None:
     cluster.write(f'large/{name}', 300_000, member)
 
 
-def let_sessions_lapse(member: Member) -> None:
+def let_sessions_expire(member: Member) -> None:
     """Makes the leader propose the expiry of sessions, and the end of a lock-delay."""
     lapsing = [call(member, 'POST', 'sessions', {'ttl': '2s', 'lock_delay': '100ms'})['id'] for _ in range(3)]
     call(member, 'PUT', 'locks/lapsing', {'session': lapsing[-1]})
@@ -105,7 +105,7 @@ def let_sessions_lapse(member: Member) -> None:
 
 
 def expect_one_state(cluster: Cluster) -> None:
-    cluster.expect_whole()
+    cluster.expect_healthy()
 
     gaveld = cluster.run.programs / 'gaveld'
 

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from support.asking import Answer, ask, await_that
-from support.ports import free_ports, give_back
+from support.ports import free_ports, release_ports
 
 QUIET = ['--headless', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking',
          '--disable-component-update', '--disable-sync', '--disable-dev-shm-usage', '--no-proxy-server',
@@ -76,7 +76,7 @@ def chromium() -> Iterator[Page]:
     assert shutil.which('chromium') and shutil.which('chromedriver'), 'Chromium is missing: run scripts/setup'
     with contextlib.ExitStack() as stack:
         [port] = ports = free_ports(1)
-        stack.callback(give_back, ports)
+        stack.callback(release_ports, ports)
         driver = stack.enter_context(subprocess.Popen(['chromedriver', f'--port={port}', '--silent']))
         stack.callback(driver.kill)
         await_that('the driver answers', lambda: ask_driver(port, 'GET', '/status').ok)

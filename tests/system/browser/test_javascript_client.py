@@ -6,7 +6,7 @@ from collections.abc import Iterator
 import pytest
 
 from e2e.clients.javascript import BLOCK, PACKAGE, one_member
-from e2e.clients.puppet import Stage
+from e2e.clients.puppet import Setup
 from support.asking import await_that
 from support.run import Run
 from system.browser.javascript_page import Page, chromium, site_of
@@ -19,23 +19,23 @@ PLAIN: dict[str, str] = {}
 
 
 @contextlib.contextmanager
-def page_for(run: Run, fields: dict[str, str]) -> Iterator[tuple[Page, Stage]]:
+def page_for(run: Run, fields: dict[str, str]) -> Iterator[tuple[Page, Setup]]:
     """It has a client, `gavel`, and another origin than the member."""
-    with site_of(PACKAGE, fields) as origin, one_member(run, f'--origins={origin}') as stage:
+    with site_of(PACKAGE, fields) as origin, one_member(run, f'--origins={origin}') as setup:
         with chromium() as page:
             page.go(origin)
             entry = json.loads((PACKAGE / 'package.json').read_text())['exports']['.']['browser']
             page.run(f'''{BLOCK}
                 const {{Gavel}} = await import('{origin}/{entry}');
-                const gavel = new Gavel({{endpoints: '127.0.0.1:{stage.cluster.members[0].port}'}});
+                const gavel = new Gavel({{endpoints: '127.0.0.1:{setup.cluster.members[0].port}'}});
                 Object.assign(window, {{gavel, block}});''')
-            yield page, stage
+            yield page, setup
 
 
 def test_a_page_keeps_its_lock_while_its_thread_is_blocked(run: Run) -> None:
     # Only an isolated page can ask at once. Another first takes its worker's messages.
     for fields, asking in ((PLAIN, 'await lock.confirm()'), (ISOLATED, 'lock.check()')):
-        with page_for(run, fields) as (page, stage):
+        with page_for(run, fields) as (page, setup):
             token, stored = page.run(f'''
                 return gavel.lock('deploy', {{ttl: 3000}}, async (lock) => {{
                     block(4000);
@@ -45,13 +45,13 @@ def test_a_page_keeps_its_lock_while_its_thread_is_blocked(run: Run) -> None:
                     block(3000);
                     return [lock.token, [...stored.value]];
                 }});''')
-            last = stage.lock()['last_release']
+            last = setup.lock()['last_release']
             assert stored == [0, 255] and last['token'] == token and last['reason'] != 'expired', last
             assert page.run('return gavel.acquire("a/../b").catch((error) => error.code)') == 'bad-name'
 
 
 def test_a_page_with_ten_waiters_starves_neither_them_nor_its_keep_alives(run: Run) -> None:
-    with page_for(run, PLAIN) as (page, stage):
+    with page_for(run, PLAIN) as (page, setup):
         page.run('''
             const fetchPlainly = fetch;
             let open = 0;
@@ -67,43 +67,43 @@ def test_a_page_with_ten_waiters_starves_neither_them_nor_its_keep_alives(run: R
             })();
             window.waiters = Array.from({length: 8}, () =>
                 gavel.lock('deploy', {ttl: 6000}, (lock) => served.push(lock.session.id)));''')
-        order = stage.await_queue(8)
+        order = setup.await_queue(8)
         page.run('await gavel.put("abc", "")')
         await_that('both watches have seen it', lambda: page.run('return seen.size') == 2, 15)
-        assert stage.await_queue(8) == order
+        assert setup.await_queue(8) == order
         assert page.run('return first.release()')
         assert page.run('await Promise.all(waiters); return [served, most]') == [order, 3]
 
 
 def test_a_page_that_takes_turns_does_not_ask_to_lose_its_place(run: Run) -> None:
-    with page_for(run, PLAIN) as (page, stage):
-        stage.ask('PUT', '/v1/locks/deploy?ttl=5m')
+    with page_for(run, PLAIN) as (page, setup):
+        setup.ask('PUT', '/v1/locks/deploy?ttl=5m')
         page.run('gavel.acquire("deploy", {session: await gavel.session()})')
-        stage.await_queue(1)
-        assert 'leave_after' not in stage.lock()['queue'][0]
+        setup.await_queue(1)
+        assert 'leave_after' not in setup.lock()['queue'][0]
 
 
 def test_a_page_that_is_left_frees_its_locks_and_its_places(run: Run) -> None:
     for fields, ttl in ((PLAIN, 15_000), (NO_WORKERS, 180_000)):
-        with page_for(run, fields) as (page, stage):
+        with page_for(run, fields) as (page, setup):
             assert page.run('''
                 const lock = await gavel.acquire('deploy');
                 lock.signal.onabort = () => sessionStorage.loss = lock.signal.reason.message;
                 gavel.acquire('deploy');
                 return lock.session.ttl;''') == ttl
-            stage.await_queue(1)
+            setup.await_queue(1)
             page.go(page.run('return location.href') + 'src/')
-            await_that('its sessions have ended', lambda: not stage.sessions(), 5)
-            assert not stage.lock()['held']
+            await_that('its sessions have ended', lambda: not setup.sessions(), 5)
+            assert not setup.lock()['held']
             assert 'the page was unloaded' in page.run('return sessionStorage.loss')
 
 
 def test_a_page_without_a_worker_keeps_its_lock_itself(run: Run) -> None:
-    with page_for(run, NO_WORKERS) as (page, stage):
+    with page_for(run, NO_WORKERS) as (page, setup):
         token = page.run('window.lock = await gavel.acquire("deploy", {ttl: 2000}); return lock.token')
-        stage.ask('PUT', '/v1/locks/timer?ttl=3s')
-        await_that('a lock with a longer TTL has lapsed', lambda: not stage.lock('timer')['held'], 10)
+        setup.ask('PUT', '/v1/locks/timer?ttl=3s')
+        await_that('a lock with a longer TTL has lapsed', lambda: not setup.lock('timer')['held'], 10)
         page.run('lock.check()')
-        assert stage.lock()['holders'][0]['token'] == token
-        stage.ask('DELETE', '/v1/locks/deploy?force=true&reason=test')
+        assert setup.lock()['holders'][0]['token'] == token
+        setup.ask('DELETE', '/v1/locks/deploy?force=true&reason=test')
         await_that('it hears of the loss', lambda: page.run('return lock.signal.aborted'), 5)

@@ -14,7 +14,7 @@ def sign_in(tab: Tab, token: str) -> None:
 
 def test_the_page_shows_what_a_token_may_see_and_do(run: Run) -> None:
     with AccessCluster(run) as cluster, Tab(cluster.members[0]) as tab:
-        cluster.close()
+        cluster.deny_by_default()
         reader = cluster.enrol('reader', {'config': 'app/', 'allow': ['read']},
                                {'locks': 'app/', 'allow': ['read']})
         writer = cluster.enrol('writer', ALL_KEYS)
@@ -68,12 +68,12 @@ def test_access_control_may_come_while_the_page_is_open(run: Run) -> None:
     with AccessCluster(run) as cluster, Tab(cluster.members[0]) as tab:
         cluster.start()
         tab.go('', 'All 3 members are healthy')
-        cluster.switch_on()
+        cluster.enable_access()
         tab.sees('Identity: anonymous', 'Anonymous access is unrestricted')
         tab.press('Sign in')
         sign_in(tab, 'wrong')
         tab.sees('The access token is not valid')
         tab.press('Sign out')
         tab.sees('All 3 members are healthy')
-        cluster.narrow()
+        cluster.restrict_anonymous()
         await_that('it asks', lambda: 'Authentication required' in tab.text())

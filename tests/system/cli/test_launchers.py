@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from support.asking import await_that
-from support.desk import Desk, Terminal, lives
+from support.desk import Terminal, UserEnvironment, is_alive
 from support.namespaces import MACHINE
 from support.ports import free_ports
 from support.run import Run
@@ -19,7 +19,7 @@ AS_ANN = ['setpriv', '--reuid=60123', '--regid=60123', '--clear-groups']
 WORK = 'echo $$ >command; exec sleep 60'
 
 
-class Machine(Desk):
+class Machine(UserEnvironment):
     """Has a user `ann`, who is at home in the desk's folder. /etc and /run are this machine's alone."""
 
     def __init__(self, run: Run) -> None:
@@ -44,7 +44,7 @@ class Machine(Desk):
 
     def await_the_end_of(self, command: int) -> None:
         await_that('the lock is free', lambda: not self.is_held('a'), 9)
-        assert not lives(command)
+        assert not is_alive(command)
 
 
 def test_under_sudo_the_command_may_ask_and_control_c_frees_the_lock(run: Run) -> None:
@@ -66,12 +66,12 @@ def test_a_command_behind_sudo_ends_with_the_lock_or_the_user_is_told(run: Run) 
         command = machine.pid_in('command')
         assert machine.ask('DELETE', '/v1/locks/a?force=true&reason=test').ok
         assert terminal.process.wait(20) == 122
-        await_that('sudo ends what it ran in a terminal of its own', lambda: not lives(command), 9)
+        await_that('sudo ends what it ran in a terminal of its own', lambda: not is_alive(command), 9)
 
         holder = machine.start(*words)
         command = machine.pid_in('command')
         assert machine.ask('DELETE', '/v1/locks/a?force=true&reason=test').ok
-        assert holder.wait(20) == 122 and lives(command)
+        assert holder.wait(20) == 122 and is_alive(command)
         assert holder.stdout and b'still running without the lock' in os.read(holder.stdout.fileno(), 4096)
 
 
@@ -155,4 +155,4 @@ def test_systemd_stops_the_command_by_one_signal_and_the_lock_is_held_until_it_h
         assert machine.is_held('a')
         (machine.folder / 'tidy').touch()
         assert stop.wait(20) == 0 and signals.read_text() == 'TERM\n'
-        assert not machine.is_held('a') and not lives(command)
+        assert not machine.is_held('a') and not is_alive(command)

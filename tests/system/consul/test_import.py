@@ -136,7 +136,7 @@ def test_nothing_is_replaced_unseen_or_elsewhere(run: Run) -> None:
                                                      export_of(a=('', 1)))
 
         command += str(cluster.agent().port)
-        cluster.close()
+        cluster.deny_by_default()
         cluster.root.call('PUT', 'config/w/k', 1)
         cluster.root.call('PUT', 'quotas/full/', {'keys': 0})
         token = cluster.enrol('ann', {'config': 'w/', 'allow': ['write']},

@@ -5,7 +5,7 @@ import threading
 import time
 from collections import Counter
 
-from support.history import Operation, flaw_in, operations_of
+from support.history import Operation, find_violation, operations_of
 from support.hosts import NetworkCluster
 
 KEYS = 3
@@ -49,6 +49,6 @@ class Load:
         assert self.holds and self.statuses[200] > 100
         assert set(self.statuses) <= {0, 200, 201, 404, 503, 504}, self.statuses
         for history in self.histories:
-            assert not flaw_in(history), flaw_in(history)
+            assert not find_violation(history), find_violation(history)
         for earlier, later in itertools.pairwise(sorted(self.holds)):
             assert earlier[0] < later[0] and earlier[2] <= later[1], f'two held the lock: {earlier}, {later}'

@@ -17,7 +17,7 @@ def test_all_move_with_a_new_list_and_remember_it(run: Run) -> None:
         fleet.members[0].write('kept', b'before')
         fleet.stop_one_by_one()
         fleet.move(fleet.members)
-        fleet.tell_all('initial-cluster')
+        fleet.set_peer_list('initial-cluster')
         fleet.start()
         assert fleet.do('get', 'kept').strip() == 'before'
 
@@ -35,7 +35,7 @@ def test_founders_and_newcomers_exchange_their_addresses(run: Run) -> None:
         fleet.stop_one_by_one()
         addresses = [each.host.address for each in fleet.members]
         fleet.move(fleet.members, addresses[1:] + addresses[:1])
-        fleet.tell_all('peer-addresses')
+        fleet.set_peer_list('peer-addresses')
         fleet.start()
 
 

@@ -32,13 +32,13 @@ class Campaign:
     def step(self, number: int) -> None:
         fleet = self.fleet
         step = self.steps[number] if number < len(self.steps) else self.chance.choice(self.steps)
-        fleet.name_server.is_silent = self.chance.random() < 0.3
+        fleet.dns_server.is_silent = self.chance.random() < 0.3
         self.chance.choice(fleet.members).write(f'step/{number}')
         step()
-        fleet.expect_whole()
+        fleet.expect_healthy()
         await_that('it is read', lambda: fleet.members[-1].ask('GET', f'/v1/config/step/{number}').ok)
         self.done[step.__name__] += 1
-        self.done['with a silent name server'] += fleet.name_server.is_silent
+        self.done['with a silent name server'] += fleet.dns_server.is_silent
 
     def some(self, among: list[HostMember]) -> list[HostMember]:
         return self.chance.sample(among, self.chance.randint(1, len(among)))
@@ -79,7 +79,7 @@ class Campaign:
         for member in leaving:
             self.left_addresses.append(member.host.address)
             fleet.discard(member)
-        fleet.expect_whole()
+        fleet.expect_healthy()
         if words[0] == 'member':
             fleet.do(*words)
 
@@ -88,7 +88,7 @@ class Campaign:
         return [self.left_addresses.pop()] if self.left_addresses and self.chance.random() < 0.5 else []
 
     def add(self, role: str, count: int) -> list[HostMember]:
-        self.fleet.name_server.is_silent = False  # Nobody has looked a newcomer up before.
+        self.fleet.dns_server.is_silent = False  # Nobody has looked a newcomer up before.
         added = []
         for _ in range(min(count, MEMBERS_MAX - len(self.fleet.members))):
             self.fleet.by_name = self.chance.random() < 0.5
@@ -138,11 +138,11 @@ class Campaign:
 
     def move_all(self) -> None:
         fleet = self.fleet
-        fleet.name_server.is_silent = False
+        fleet.dns_server.is_silent = False
         for member in fleet.members:
             member.kill()
         fleet.move(fleet.members, [each.host.address for each in self.some(fleet.members)])
-        fleet.tell_all('peer-addresses')
+        fleet.set_peer_list('peer-addresses')
         fleet.start()
 
     def kill(self) -> None:

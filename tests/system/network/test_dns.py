@@ -28,24 +28,24 @@ def test_all_move_and_their_names_follow(run: Run) -> None:
 def test_members_restart_and_move_while_the_name_server_is_silent(run: Run) -> None:
     with NetworkCluster(run, by_name=True) as fleet:
         fleet.start()
-        fleet.name_server.is_silent = True
+        fleet.dns_server.is_silent = True
         fleet.stop_one_by_one()
         fleet.move(fleet.members[:1])
         fleet.start()
-        assert fleet.name_server.unanswered
+        assert fleet.dns_server.unanswered
         fleet.members[0].send(signal.SIGTERM)
         assert fleet.members[0].wait(SOONER_THAN_A_LOOKUP_S) == 0
 
 
 def test_a_slow_name_server_and_dead_addresses_only_cost_time(run: Run) -> None:
     with NetworkCluster(run, by_name=True) as fleet:
-        fleet.name_server.delay_s = 2.5
-        for addresses in fleet.name_server.names.values():
+        fleet.dns_server.delay_s = 2.5
+        for addresses in fleet.dns_server.names.values():
             addresses[:0] = [fleet.members[0].host.silent_address() for _ in range(4)]
         fleet.start()
         fleet.do('put', 'a', 'b', urls=['n1.test'])
         fleet.do('put', 'a', 'b', urls=['n1.test', 'n2.test'])
-        fleet.name_server.delay_s = 0
+        fleet.dns_server.delay_s = 0
         fleet.do('lock', 'a', '--ttl', '6s', '--', 'sleep', '6', urls=['n1.test'])
 
 
@@ -54,12 +54,12 @@ def test_a_lock_outlasts_its_member_beside_a_silent_name_server(run: Run) -> Non
         fleet.start()
         first, _, third = fleet.members
         fleet.do('leader', 'transfer', 'n3')
-        fleet.name_server.is_silent = True
+        fleet.dns_server.is_silent = True
         holder = fleet.spawn('lock', 'a', '--ttl', '4s', '--', 'sleep', '6',
                              urls=[first.url, 'n2.test', third.url])
         await_that('it is held', lambda: third.ask('GET', '/v1/locks/a').json().get('held'))
         first.kill()
-        assert holder.wait(30) == 0 and fleet.name_server.unanswered, holder.communicate()
+        assert holder.wait(30) == 0 and fleet.dns_server.unanswered, holder.communicate()
 
 
 def test_a_lock_has_looked_up_its_other_endpoints_ahead(run: Run) -> None:
@@ -69,7 +69,7 @@ def test_a_lock_has_looked_up_its_other_endpoints_ahead(run: Run) -> None:
         fleet.do('leader', 'transfer', 'n3')
         holder = fleet.spawn('lock', 'a', '--ttl', '4s', '--', 'sleep', '6', urls=['n1.test', 'n2.test'])
         await_that('it is held', lambda: second.ask('GET', '/v1/locks/a').json().get('held'))
-        fleet.name_server.is_silent = True
+        fleet.dns_server.is_silent = True
         first.kill()
         watcher = fleet.spawn('watch', 'probe', '--snapshot', '--count', '1', urls=['n3.test', second.url])
         assert watcher.wait(SOONER_THAN_A_LOOKUP_S) == 0
@@ -80,12 +80,12 @@ def test_a_name_leads_past_a_member_that_hangs_and_follows_a_change(run: Run) ->
     with NetworkCluster(run) as fleet:
         fleet.start()
         first, second, third = fleet.members
-        fleet.name_server.names['all.test'] = [first.host.address, second.host.address]
-        fleet.name_server.delay_s = 0.2
+        fleet.dns_server.names['all.test'] = [first.host.address, second.host.address]
+        fleet.dns_server.delay_s = 0.2
         first.send(signal.SIGSTOP)
         holder = fleet.spawn('lock', 'a', '--ttl', '60s', '--', 'sleep', '3', urls=['all.test'])
         await_that('it is held', lambda: third.ask('GET', '/v1/locks/a').json().get('held'))
-        fleet.name_server.names['all.test'] = [third.host.address]
+        fleet.dns_server.names['all.test'] = [third.host.address]
         first.send(signal.SIGCONT)
         second.kill()
         assert holder.wait(30) == 0 and not third.ask('GET', '/v1/locks/a').json()['held']
@@ -94,16 +94,16 @@ def test_a_name_leads_past_a_member_that_hangs_and_follows_a_change(run: Run) ->
 def test_slow_lookups_do_not_leave_only_the_member_that_hangs(run: Run) -> None:
     with NetworkCluster(run) as fleet:
         fleet.start()
-        fleet.name_server.delay_s = 0.6
+        fleet.dns_server.delay_s = 0.6
         fleet.members[2].send(signal.SIGSTOP)
         fleet.do('get', 'probe', urls=['n1.test', fleet.members[2].url])
 
 
 def test_a_lookup_holds_up_no_signal(run: Run) -> None:
     with NetworkCluster(run, 1) as fleet:
-        fleet.name_server.is_silent = True
+        fleet.dns_server.is_silent = True
         waiter = fleet.spawn('lock', 'a', '--', 'true', urls=['n1.test'])
-        await_that('it asks', lambda: fleet.name_server.unanswered)
+        await_that('it asks', lambda: fleet.dns_server.unanswered)
         waiter.terminate()
         assert waiter.wait(SOONER_THAN_A_LOOKUP_S) in (128 + signal.SIGTERM, -signal.SIGTERM)
 
@@ -122,8 +122,8 @@ def test_recovery_takes_no_failed_lookup_for_a_dead_member(run: Run) -> None:
         first = fleet.members[0]
         cluster = first.status()['cluster_id']
         fleet.stop_one_by_one()
-        fleet.name_server.names.clear()
-        for fleet.name_server.is_silent in False, True:
+        fleet.dns_server.names.clear()
+        for fleet.dns_server.is_silent in False, True:
             began = time.monotonic()
             code, said = fleet.recover_alone(first, cluster)
             assert code == 1 and 'cannot check n1.test:7500' in said, said
@@ -149,7 +149,7 @@ def test_a_listener_binds_all_addresses_of_its_name_and_answers_to_it(run: Run) 
 def test_the_listener_for_members_binds_all_addresses_of_its_name(run: Run) -> None:
     with NetworkCluster(run, 1, peer_listen='both.test:7500') as fleet:
         member = fleet.members[0]
-        fleet.name_server.names['both.test'] = ['127.0.0.2', member.host.address]
+        fleet.dns_server.names['both.test'] = ['127.0.0.2', member.host.address]
         member.start()
         member.write()
         shown = subprocess.run([*member.host.enter, 'ss', '-Hltn'], capture_output=True, text=True).stdout
@@ -161,9 +161,9 @@ def test_a_listener_waits_until_its_name_leads_to_it(run: Run) -> None:
         member = fleet.members[0]
         member.start()
         member.await_log('waiting to listen on late.test:7400')
-        fleet.name_server.names['late.test'] = [fresh_address()]
+        fleet.dns_server.names['late.test'] = [fresh_address()]
         member.await_log('does not resolve to an address of this host')
-        fleet.name_server.names['late.test'].append(member.host.address)
+        fleet.dns_server.names['late.test'].append(member.host.address)
         member.write()
 
 
@@ -176,7 +176,7 @@ def test_names_compare_without_case(run: Run) -> None:
         fleet.stop_one_by_one()
         fleet.start()
         fleet.stop_one_by_one()
-        fleet.tell_all('initial-cluster')
+        fleet.set_peer_list('initial-cluster')
         fleet.start()
         assert not any('event=own-address-changed' in each.log() for each in fleet.members)
         assert 'members-refused' in fleet.gavel('member', 'add', 'n4', '--peer-address', 'N1.TEST:7500')[1]

@@ -29,7 +29,7 @@ def test_service_is_back_soon_whatever_the_length_of_the_cut(run: Run) -> None:
             fleet.network.cut(links_of(shape, fleet.members, run.chance), how)
             time.sleep(seconds)
             waits.append((round(fleet.heal_s(), 3), shape, seconds, how))
-            fleet.expect_whole()
+            fleet.expect_healthy()
         waits.sort()
     print(f'  {len(waits)} cuts: median {waits[len(waits) // 2][0]} s, longest {waits[-3:]}')
     assert waits[-1][0] <= 1.5 * timeout_s
@@ -40,7 +40,7 @@ def test_a_candidate_that_was_cut_off_stops_nobody_for_long(run: Run) -> None:
         fleet.start()
         leader, candidate = fleet.members[0], fleet.members[-1]
         fleet.do('leader', 'transfer', leader.name)
-        fleet.expect_whole()
+        fleet.expect_healthy()
         fleet.network.cut((candidate.host, each.host) for each in fleet.members[:-1])
         before = candidate.status()['elections']
         leader.ask('POST', '/v1/leader', b'{"member_id":5}', seconds=5)

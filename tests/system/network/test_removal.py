@@ -40,7 +40,7 @@ def test_a_replacement_succeeds_only_when_the_old_voters_may_go(run: Run) -> Non
         fleet.do('member', 'replace', 'n4,n5,n6')
         for member in old:
             fleet.discard(member)
-        fleet.expect_whole()
+        fleet.expect_healthy()
         assert fleet.do('get', 'kept').strip() == 'last'
 
 
@@ -94,7 +94,7 @@ def test_a_newcomer_tells_nothing_before_it_has_a_state(run: Run) -> None:
 def test_a_newcomer_joins_through_whichever_address_answers(run: Run) -> None:
     with NetworkCluster(run) as fleet:
         fleet.start()
-        fleet.name_server.is_silent = True
+        fleet.dns_server.is_silent = True
         dead = [f'http://{host}:7400' for host in (ROUTER, fresh_address(), 'n1.test')]
         fleet.add().set_option('join', ', '.join([*dead, fleet.members[1].url]))
         fleet.start()

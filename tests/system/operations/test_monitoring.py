@@ -11,7 +11,7 @@ import yaml  # type: ignore  # It brings no types.
 from support.asking import ask, await_that
 from e2e.operations.console import DOCS, gavel, running
 from support.run import Run
-from support.ports import free_ports, give_back
+from support.ports import free_ports, release_ports
 from support.cluster import Cluster
 
 ALERTS = DOCS / 'monitoring/alerts.yml'
@@ -89,4 +89,4 @@ def test_each_panel_has_data_and_no_alert_stirs_in_a_healthy_cluster(run: Run) -
             assert not results('ALERTS{alertname!="GavelVolumeWillFill"}')
             cluster.stop()
             await_that('the outage is seen', lambda: results('ALERTS{alertname="GavelDoesNotServe"}'))
-        give_back(ports)
+        release_ports(ports)

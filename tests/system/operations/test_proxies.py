@@ -14,7 +14,7 @@ import pytest
 from e2e.operations.console import DOCS, gavel, gavel_at, running
 from support.asking import Answer, ask, await_that
 from support.cluster import Cluster
-from support.ports import free_ports, give_back
+from support.ports import free_ports, release_ports
 from support.run import Run
 
 # The addresses are those of the page.
@@ -68,7 +68,7 @@ def proxy(cluster: Cluster, program: str, settings: str) -> Iterator[int]:
     with running(command, folder / f'{program}.log'):
         await_that(f'{program} serves', lambda: ask(connect(ports[0]), 'GET', '/readyz').ok)
         yield ports[0]
-    give_back(ports)
+    release_ports(ports)
 
 
 def work_once(connection: http.client.HTTPConnection, name: str) -> None:

@@ -88,7 +88,7 @@ class Kubelet:
             names[service['metadata']['name']] = list(shown.values())
             if service['metadata']['name'] == self.set['spec']['serviceName']:
                 names.update({f'{name}.{service["metadata"]["name"]}': [at] for name, at in shown.items()})
-        self.engine.network.name_server.names = names
+        self.engine.network.dns_server.names = names
 
     def turn(self) -> None:
         for name, pod in list(self.pods.items()):

@@ -31,7 +31,7 @@ def test_three_members_become_healthy_and_keep_their_data(run: Run) -> None:
                         ('tmpfs', 'tmpfs'), ('cap-drop', 'cap_drop'), ('security-opt', 'security_opt'),
                         ('volume', 'volumes')) for value in each[field]),
                     *(f'--env={key}={value}' for key, value in each['environment'].items()), each['image']))
-                engine.network.name_server.names[name] = [started[-1].host.address]
+                engine.network.dns_server.names[name] = [started[-1].host.address]
             for container, each in zip(started, services.values()):
                 form, *command = each['healthcheck']['test']
                 assert form == 'CMD'

@@ -12,7 +12,7 @@ pytestmark = pytest.mark.namespace(MOUNTS)
 
 def test_every_route_refuses_while_the_volumes_are_full(run: Run) -> None:
     with AccessCluster(run, volume_mib=128) as cluster:
-        cluster.close()
+        cluster.deny_by_default()
         nobody, app = cluster.enrol('nobody'), cluster.enrol('app', ALL_KEYS)
         operations = guarded_operations(cluster.root, cluster.root.open_session())
         numbers = iter(range(2_000))

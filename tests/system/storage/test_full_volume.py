@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from e2e.storage.helpers import delete_what_has_grown, is_quiet
+from e2e.storage.helpers import delete_prefix, is_quiet
 from support.asking import await_that
 from support.cluster import Cluster
 from support.member import FOR_LARGE_VALUES, MIB, SLOW, Member
@@ -38,10 +38,10 @@ def grow_until_refused(cluster: Cluster) -> None:
 def test_the_log_keeps_to_the_volume(run: Run) -> None:
     with Cluster(run, volume_mib=200) as cluster:
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
         for number in range(3000 if run.long else 500):
             cluster.write(f'k{number % 8}', 500_000)
-        cluster.expect_whole()
+        cluster.expect_healthy()
         for member in cluster.members:
             assert member.file_bytes('log') <= 50 * MIB
             assert 'code=disk-full ' not in member.log()
@@ -53,15 +53,15 @@ def test_a_state_that_fills_the_volumes_is_refused_and_can_be_deleted(run: Run) 
         cluster.start()
         for _ in range(5 if run.long else 1):
             grow_until_refused(cluster)
-            delete_what_has_grown(cluster)
+            delete_prefix(cluster)
             cluster.write('grown/again', MIB)
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_a_member_that_was_away_returns_to_a_full_state(run: Run) -> None:
     with Cluster(run, volume_mib=200) as cluster:
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
         grow_until_refused(cluster)
         away = cluster.members[2]
         away.stop()
@@ -70,7 +70,7 @@ def test_a_member_that_was_away_returns_to_a_full_state(run: Run) -> None:
 
         cluster.start()
 
-        cluster.expect_whole()
+        cluster.expect_healthy()
         assert away.metric('gavel_snapshots_installed_total') >= 1
 
 
@@ -106,26 +106,26 @@ def test_one_full_volume_stops_only_its_member_until_there_is_room(run: Run) -> 
         assert full.ask('GET', '/v1/backup?consistency=stale').ok
         await_that('others grant locks', lambda: other.ask('PUT', '/v1/locks/deploy?ttl=60s').ok)
         full.free_volume()
-        cluster.expect_whole()
+        cluster.expect_healthy()
         await_that('the alarm ends', lambda: not has_volume_alarm(full))
 
 
 def test_members_go_on_in_their_reserves_when_others_fill_all_volumes(run: Run) -> None:
     with Cluster(run, volume_mib=300) as cluster:
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
         for member in cluster.members:
             member.fill_volume()
         grow_until_refused(cluster)
         cluster.stop()
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
         for member in cluster.members:
             member.free_volume()
 
         cluster.write('more', MIB)
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_the_reserve_holds_what_a_delete_writes(run: Run) -> None:
@@ -138,7 +138,7 @@ def test_the_reserve_holds_what_a_delete_writes(run: Run) -> None:
         cluster.start()
         member.fill_volume()
 
-        delete_what_has_grown(cluster)
+        delete_prefix(cluster)
 
         assert member.stop() == 0, 'the state has found no room'
 
@@ -154,14 +154,14 @@ def test_tables_go_on_in_their_reserve_and_move_to_files_once_there_is_room(run:
         member.fill_volume()
 
         await_that('it rises', lambda: member.ask('POST', '/v1/upgrade').ok)
-        delete_what_has_grown(cluster)
+        delete_prefix(cluster)
 
         assert member.stop() == 0, 'the state has found no room'
         assert not member.row_files() and 'MiB more free' in member.log()
         member.free_volume()
         cluster.start()
         await_that('it has moved', member.row_files)
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_merges_go_on_in_the_reserve_and_give_it_back(run: Run) -> None:
@@ -186,7 +186,7 @@ def test_merges_go_on_in_the_reserve_and_give_it_back(run: Run) -> None:
                     assert member.stop() == 0
                     cluster.start()
 
-            cluster.expect_whole()
+            cluster.expect_healthy()
 
 
 def test_the_reserve_holds_what_is_not_written_yet(run: Run) -> None:
@@ -211,7 +211,7 @@ def test_the_reserve_holds_what_is_not_written_yet(run: Run) -> None:
             pytest.skip('under the thread sanitizer, the state was written before the volume was full')
         assert member.file_bytes('state') < 16 * MIB, 'the values are written already'
 
-        delete_what_has_grown(cluster, 'bench')
+        delete_prefix(cluster, 'bench')
 
         # A stop would leave so many commands to the next start.
         await_that('the state has found room', lambda: is_quiet(member))
@@ -236,7 +236,7 @@ def test_members_that_can_write_nothing_wait_and_heed_a_stop(run: Run) -> None:
         for member in cluster.members[1:]:
             member.seam.set_full(False)
 
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_a_member_without_inodes_goes_on_in_its_log(run: Run) -> None:
@@ -255,7 +255,7 @@ def test_a_member_without_inodes_goes_on_in_its_log(run: Run) -> None:
         await_that('only the reserve has blocks', member.shrink_volume)
         subprocess.run([*remount, f'remount,nr_inodes={inodes.f_files}'], check=True)
         await_that('the state is written', lambda: not member.alarm('disk-full-for-state'), 120)
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_an_unused_member_begins_anew_with_a_volume_for_its_state(run: Run) -> None:
@@ -272,7 +272,7 @@ def test_an_unused_member_begins_anew_with_a_volume_for_its_state(run: Run) -> N
 
             member.start()
 
-            assert member.comes_to('/livez') and 'reinitialising the data directory' in member.log()
+            assert member.await_ok('/livez') and 'reinitialising the data directory' in member.log()
             cluster.start()
         finally:
             member.kill()

@@ -120,14 +120,14 @@ def test_full_members_serve_restart_catch_up_and_recover_after_deletes(run: Run)
         assert first.ask('DELETE', f'/v1/locks/held?session={session}').ok
         cluster.stop(signal.SIGKILL)
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
         assert is_still_full(cluster)
 
         last.stop()
         for number in range(40):  # The log no longer reaches back to the stopped member.
             cluster.write(f'large/{number % 8}', MIB)
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
         assert last.metric('gavel_snapshots_installed_total') >= 1
 
         # The history of the small keys is older, and takes many commands to remove.
@@ -135,7 +135,7 @@ def test_full_members_serve_restart_catch_up_and_recover_after_deletes(run: Run)
         delete(cluster, 'large')
         await_no_alarms(cluster)
         assert cluster.put('again', MIB).ok
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_overwrites_cost_the_oldest_key_history_but_no_rejection(run: Run) -> None:
@@ -206,7 +206,7 @@ def test_the_limit_of_one_follower_stops_concurrent_writers_until_it_is_raised(r
         cgroups[follower].limit(1024 * MIB)
         await_no_alarms(cluster)
         assert cluster.put('again', MIB).ok
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 @contextlib.contextmanager
@@ -265,7 +265,7 @@ def test_the_pages_of_lmdb_do_not_count_as_memory_before_or_during_the_upgrade(r
         cluster.start()
         cluster.write('before')
         subprocess.check_output([run.programs / 'gavel', 'upgrade', f'--endpoint=127.0.0.1:{member.port}'])
-        await_that('the state moves to files', member.has_settled)
+        await_that('the state moves to files', member.is_initialised)
         cluster.write('after')
 
         assert member.metric('gavel_versions') == 4
@@ -282,7 +282,7 @@ def test_a_member_under_a_resource_limit_rejects_growth_and_restarts(run: Run) -
             cluster.stop(signal.SIGKILL)
             cluster.start()
 
-            cluster.expect_whole()
+            cluster.expect_healthy()
             assert is_still_full(cluster)
             delete(cluster, 'large')
             await_no_alarms(cluster)

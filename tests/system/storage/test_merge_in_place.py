@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from e2e.storage.helpers import await_files, commit, fail_each_call, gives_a_backup, outlive
+from e2e.storage.helpers import await_files, commit, expect_recovery, fail_each_call, serves_backup
 from support.asking import await_that
 from support.cluster import Cluster
 from support.member import MIB, Member
@@ -42,11 +42,11 @@ def has_little_stale(member: Member) -> bool:
 def start_beside_a_fraction(cluster: Cluster, keys: int) -> Member:
     member, = cluster.members
     cluster.start()
-    cluster.expect_whole()  # Later it takes no new key.
+    cluster.expect_healthy()  # Later it takes no new key.
     write_keys(cluster, keys, MIB // 4)
     for _ in range(2):  # The first time, stale rows add their room.
         assert member.stop_with_state_written() == 0
-        member.leave_room(20 * MIB)
+        member.leave_free_space(20 * MIB)
         cluster.start()
         await_that('it has merged', lambda: has_little_stale(member))
     return member
@@ -74,11 +74,11 @@ def test_a_state_is_overwritten_again_and_again_beside_a_fraction_of_its_size(ru
             cluster.write(f'k{number % 400}', MIB // 4)
             parts += member.directory.glob('state/*.part')
 
-        cluster.expect_whole()
+        cluster.expect_healthy()
         assert parts and 'code=disk-full ' not in member.log()
         assert member.stop() == 0
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_backups_that_keep_the_room_are_cut(run: Run) -> None:
@@ -101,10 +101,10 @@ def test_backups_that_keep_the_room_are_cut(run: Run) -> None:
                 has_ended.set()
             backups.result()
 
-        cluster.expect_whole()
+        cluster.expect_healthy()
         assert any('event=backups-aborted' in line and 'map_bytes' not in line
                    for line in member.log().splitlines())
-        await_that('it gives a whole backup', lambda: gives_a_backup(run, member))
+        await_that('it gives a whole backup', lambda: serves_backup(run, member))
 
 
 def test_stale_rows_make_room_for_the_state_of_another_member(run: Run) -> None:
@@ -124,11 +124,11 @@ def test_stale_rows_make_room_for_the_state_of_another_member(run: Run) -> None:
         for _ in range(200):  # More than the log holds.
             cluster.write('hot', MIB // 8)
         commit(leader)
-        away.leave_room(leader.metric('gavel_state_bytes') - stale_bytes // 2)
+        away.leave_free_space(leader.metric('gavel_state_bytes') - stale_bytes // 2)
 
         cluster.start()
 
-        cluster.expect_whole()
+        cluster.expect_healthy()
         assert away.metric('gavel_snapshots_installed_total') >= 1
 
 
@@ -138,12 +138,12 @@ def test_a_member_gives_up_a_snapshot_without_room_for_a_newer_and_smaller_one(r
         cluster.start()
         away = cluster.add('learner')
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
         assert away.stop() == 0
         for number in range(200):  # More than the log holds.
             assert leader.ask('PUT', f'/v1/config/bulk/{number}', b'v' * (MIB // 4)).ok
         commit(leader)
-        away.leave_room(30 * MIB)
+        away.leave_free_space(30 * MIB)
         away.start()
         await_that('the snapshot does not fit', lambda: 'code=disk-full ' in away.log())
 
@@ -159,7 +159,7 @@ def test_a_member_gives_up_a_snapshot_without_room_for_a_newer_and_smaller_one(r
             assert leader.ask('DELETE', f'/v1/history?key=bulk/{number}').ok
         commit(leader)
 
-        cluster.expect_whole()
+        cluster.expect_healthy()
         assert 'event=snapshot-no-space' in away.log()
         assert not logs_enough_space(away.log().partition('event=snapshot-no-space')[0])
         assert away.ask('GET', '/v1/config/bulk/7').status == 404
@@ -178,7 +178,7 @@ def test_each_call_of_the_steps_fails(run: Run) -> None:
                 write_keys(cluster, count, MIB // 4)
                 commit(member)
             assert member.stop() == 0
-            member.leave_room(3 * MIB)
+            member.leave_free_space(3 * MIB)
             oldest = member.row_files()[0]
             member.seam.arm(call, how, ':root%data%state')
             member.start()
@@ -188,7 +188,7 @@ def test_each_call_of_the_steps_fails(run: Run) -> None:
             await_that('it has merged or failed', lambda: member.seam.fired() or not oldest.exists())
             failed.append(member.seam.fired())
             member.free_volume()
-            fired = outlive(cluster, member, how)
+            fired = expect_recovery(cluster, member, how)
             await_that('no merge is left', lambda: not any(member.directory.glob('state/*.rows.*')))
             return fired
 

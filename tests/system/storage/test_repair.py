@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from e2e.storage.helpers import (await_files, commit, delete_what_has_grown, fail_each_call, gives_a_backup,
-                                 outlive)
+from e2e.storage.helpers import (await_files, commit, delete_prefix, expect_recovery, fail_each_call,
+                                 serves_backup)
 from support.asking import await_that
 from support.cluster import Cluster
 from support.member import MIB, Member
@@ -48,7 +48,7 @@ def start_without_room_for_a_mend(cluster: Cluster) -> Path:
         cluster.write(f'k{number}', MIB)
     assert member.stop_with_state_written() == 0
     newest = member.row_files()[-1]
-    member.leave_room(2 * MIB)
+    member.leave_free_space(2 * MIB)
     cluster.start()
     return newest
 
@@ -70,10 +70,10 @@ def test_a_damaged_file_spoils_no_backup_and_is_written_anew(run: Run) -> None:
 
             await_that('it is mended', lambda: 'event=state-rebuilt' in member.log())
             assert '.rows is corrupt' in member.log() and not has_corruption_alarm(member)
-            assert gives_a_backup(run, member)
+            assert serves_backup(run, member)
             cluster.lose_power()
             cluster.start()
-            cluster.expect_whole()
+            cluster.expect_healthy()
 
 
 @pytest.mark.campaign
@@ -95,7 +95,7 @@ def test_each_call_of_the_mend_fails(run: Run) -> None:
 
             await_that('it is mended or has ended',
                        lambda: 'event=state-rebuilt' in member.log() or not member.runs())
-            return outlive(cluster, member, how)
+            return expect_recovery(cluster, member, how)
 
     fail_each_call(run, life, 4)
 
@@ -159,7 +159,7 @@ def test_a_damaged_file_raises_an_alarm_until_there_is_room_to_write_it_anew(run
         await_that('it is mended', lambda: not has_corruption_alarm(member))
         member.kill()
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def test_a_member_gets_its_snapshot_from_one_whose_file_is_damaged(run: Run) -> None:
@@ -180,13 +180,13 @@ def test_a_member_gets_its_snapshot_from_one_whose_file_is_damaged(run: Run) -> 
         await_that('it is installed', lambda: 'event=snapshot-installed' in away.log())
         assert 'event=state-rebuilt' in source.log()
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
 
 
 def start_with_known_damage(member: Member, free_bytes: int) -> None:
-    member.leave_room(free_bytes)
+    member.leave_free_space(free_bytes)
     member.start()
-    assert member.comes_to('/livez')
+    assert member.await_ok('/livez')
 
     def merges() -> bool:
         return any(member.directory.glob('state/*.rows.*'))
@@ -225,7 +225,7 @@ def test_a_member_with_a_damaged_file_mends_it_before_it_tries_a_snapshot_that_d
         os.truncate(filler, filler.stat().st_size - 16 * MIB)  # Enough only for its own state.
         await_that('it tries', lambda: 'installing a snapshot' in away.log())
         away.free_volume()
-        cluster.expect_whole()
+        cluster.expect_healthy()
         assert 'installing a snapshot' in away.log().partition('event=state-rebuilt')[2]
 
 
@@ -236,7 +236,7 @@ def test_a_snapshot_that_fits_takes_the_place_of_damaged_files_whose_mend_does_n
         for number in range(24):
             cluster.write(f'grown/{number}', MIB, away)
         assert away.stop_with_state_written() == 0
-        delete_what_has_grown(cluster)
+        delete_prefix(cluster)
         for number in range(24):  # More than the log holds.
             cluster.write('hot', MIB)
             for key in 'hot', f'grown/{number}':
@@ -250,4 +250,4 @@ def test_a_snapshot_that_fits_takes_the_place_of_damaged_files_whose_mend_does_n
         await_that('it is installed', lambda: 'event=snapshot-installed' in away.log())
         assert not has_corruption_alarm(away) and 'event=state-rebuilt' not in away.log()
         away.free_volume()
-        cluster.expect_whole()
+        cluster.expect_healthy()

@@ -13,7 +13,7 @@ import pytest
 
 from support.asking import ask
 from support.cluster import Cluster
-from support.history import Operation, flaw_in, operations_of
+from support.history import Operation, find_violation, operations_of
 from support.member import MIB, Member
 from support.namespaces import MOUNTS
 from support.run import Run
@@ -119,7 +119,7 @@ def soak_and_check_history(run: Run):
     """Returns the use of memory and disk in each span."""
     with Cluster(run, seam=True, volume_mib=512) as cluster, ThreadPoolExecutor(CLIENTS + 1) as pool:
         cluster.start()
-        cluster.expect_whole()
+        cluster.expect_healthy()
         soak = Soak(cluster)
         clients = [pool.submit(soak.read_and_write, each) for each in range(CLIENTS)]
         clients.append(pool.submit(soak.write_bulk))
@@ -130,11 +130,11 @@ def soak_and_check_history(run: Run):
         for client in clients:
             client.result()
         print(f'  troubles {dict(soak.troubles)}')
-        cluster.expect_whole()
+        cluster.expect_healthy()
         assert soak.statuses[200] > 10 * run.seconds
         assert set(soak.statuses) <= {0, 200, 201, 404, 503, 504, 507}
         for history in soak.histories:
-            assert not flaw_in(history), flaw_in(history)
+            assert not find_violation(history), find_violation(history)
         return sizes
 
 
@@ -154,9 +154,9 @@ def test_memory_and_disk_stay_flat(run: Run) -> None:
 
 def test_the_judge_refuses_wrong_histories() -> None:
     writes = [Operation(True, b'a', 1, 0, 1), Operation(True, b'b', 2, 2, 3), Operation(True, b'c', 0, 6)]
-    assert not flaw_in([*writes, Operation(False, b'a', 1, 2.5, 4), Operation(False, b'c', 3, 7, 8)])
+    assert not find_violation([*writes, Operation(False, b'a', 1, 2.5, 4), Operation(False, b'c', 3, 7, 8)])
     for wrong in ([Operation(False, b'a', 1, 4, 5)], [Operation(False, b'', 0, 4, 5)],
                   [Operation(False, b'c', 3, 4, 5)], [Operation(False, b'refused', 3, 4, 5)],
                   [Operation(False, b'a', 3, 4, 5)], [Operation(True, b'd', 2, 2, 3)],
                   [Operation(False, b'c', 3, 7, 8), Operation(False, b'b', 2, 9, 10)]):
-        assert flaw_in(writes + wrong), wrong
+        assert find_violation(writes + wrong), wrong

@@ -5,7 +5,7 @@ import subprocess
 from datetime import datetime, timezone
 from pathlib import Path
 
-from e2e.upgrades.helpers import with_past
+from e2e.upgrades.helpers import read_with_history
 from e2e.upgrades.usage import start_at_level, use_everything
 from support.cluster import Cluster
 from support.run import Run
@@ -23,7 +23,7 @@ def keep(run: Run, level: int) -> None:
         cluster.stop()
         cluster.start()
         use_everything(cluster, cluster.members[0])
-        then = {'told': with_past(cluster.members[0]), 'time': datetime.now(timezone.utc).isoformat(),
+        then = {'told': read_with_history(cluster.members[0]), 'time': datetime.now(timezone.utc).isoformat(),
                 'peer_ports': [each.peer_port for each in cluster.members]}
         cluster.stop(signal.SIGKILL)
         (cluster.folder / 'then.json').write_text(json.dumps(then))

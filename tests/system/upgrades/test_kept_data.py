@@ -6,7 +6,7 @@ from datetime import datetime, timedelta
 import pytest
 
 from e2e.upgrades.answers import expect_kept, history_of
-from e2e.upgrades.helpers import with_past
+from e2e.upgrades.helpers import read_with_history
 from e2e.upgrades.usage import expect_one_state, finalise_upgrade, use_everything
 from support.cluster import Cluster
 from support.levels import COMMITS, NEWEST
@@ -31,13 +31,14 @@ def test_they_open_whole_and_rise(run: Run) -> None:
             cluster.start()
 
             for member in cluster.members:
-                expect_kept(then['told'], with_past(member), f'{member.name} of level {level}')
+                expect_kept(then['told'], read_with_history(member), f'{member.name} of level {level}')
             if level < NEWEST:
                 finalise_upgrade(cluster, level)
             cluster.stop()
             cluster.start()
             for member in cluster.members:
-                expect_kept(then['told'], with_past(member), f'{member.name}, risen from level {level}')
+                expect_kept(then['told'], read_with_history(member),
+                            f'{member.name}, risen from level {level}')
             use_everything(cluster, cluster.members[0])
             expect_one_state(cluster)
             written = history_of(cluster.members[0], 'whole')[0]['time']

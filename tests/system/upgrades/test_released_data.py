@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from e2e.upgrades.answers import expect_kept, history_of, told_by
+from e2e.upgrades.answers import expect_kept, history_of, read_state
 from e2e.upgrades.usage import await_level, expect_one_state, finalise_upgrade, use_everything
 from support.asking import ask
 from support.cluster import Cluster
@@ -41,7 +41,7 @@ def responses_of(member: Member, token: str) -> dict[str, Any]:
     history = history_of(member, 'h')
     past = member.ask('GET', f'/v1/config/h?revision={history[2]["revision"]}').body.decode()
     blob = base64.b64encode(member.ask('GET', '/v1/config/bin').body).decode()
-    responses = {**told_by(member), 'history': history, 'past': past, 'blob': blob}
+    responses = {**read_state(member), 'history': history, 'past': past, 'blob': blob}
     if token:
         responses |= {each: get(member.port, f'access/{each}', token) for each in ('policies', 'identities')}
         responses['consul_keys'] = get(consul_port_of(member), 'kv/c/?recurse')

@@ -20,7 +20,7 @@ inboxes: dict[str, asyncio.Queue[str]] = {}
 tasks: dict[str, asyncio.Task[None]] = {}
 
 
-def tell(order: Order, event: str, **more: object) -> None:
+def send(order: Order, event: str, **more: object) -> None:
     print(json.dumps({'id': order['id'], 'event': event, **more}), flush=True)
 
 
@@ -35,12 +35,12 @@ def shown(entry: Entry) -> Order:
 
 async def within_block(order: Order, lock: AsyncLock) -> None:
     inbox = inboxes[order['id']] = asyncio.Queue()
-    tell(order, 'held', token=lock.token, session=lock.session.id)
+    send(order, 'held', token=lock.token, session=lock.session.id)
     while True:
         try:
             do = await inbox.get()
         except asyncio.CancelledError:
-            tell(order, 'lost')
+            send(order, 'lost')
             continue
         if do == 'leave':
             return
@@ -52,9 +52,9 @@ async def within_block(order: Order, lock: AsyncLock) -> None:
                 client.blocking.put('guarded', b'', guard=lock.held)
             else:
                 {'check': lock.check, 'confirm': lock.held.confirm}[do]()
-            tell(order, 'done')
+            send(order, 'done')
         except GavelError as error:
-            tell(order, 'done', **described(error))
+            send(order, 'done', **described(error))
 
 
 async def hold(order: Order) -> Order:
@@ -74,22 +74,22 @@ async def churn(order: Order) -> Order:
                 for _ in range(3):
                     at = time.time()
                     lock.check()
-                    tell(order, 'believes', token=lock.token, at=at)
+                    send(order, 'believes', token=lock.token, at=at)
                     await asyncio.sleep(0.05)
 
 
 async def watch(order: Order) -> Order:
     async for step in client.watch(order['prefix'], since=order.get('since')):
         if isinstance(step, Reset):
-            tell(order, 'reset', reason=step.reason)
+            send(order, 'reset', reason=step.reason)
             continue
         changes = [{'key': each.key, **({'value': shown(each.entry)['value']} if each.entry else {})}
                    for each in step.changes]
-        tell(order, 'revision', number=step.number, position=step.position, changes=changes)
+        send(order, 'revision', number=step.number, position=step.position, changes=changes)
     return {}
 
 
-async def obey(order: Order) -> Order:
+async def execute(order: Order) -> Order:
     global slept
     key, revision = order.get('key', ''), order.get('if_revision')
     match order['do']:
@@ -120,13 +120,13 @@ async def obey(order: Order) -> Order:
     return {}
 
 
-async def carry_out(order: Order) -> None:
+async def run_order(order: Order) -> None:
     lasting = {'hold': hold, 'churn': churn, 'watch': watch}.get(order['do'])
     try:
-        result = await (lasting or obey)(order)
+        result = await (lasting or execute)(order)
     except (Exception, asyncio.CancelledError) as error:
         result = described(error)
-    tell(order, 'ended' if lasting else 'done', **result)
+    send(order, 'ended' if lasting else 'done', **result)
 
 
 async def main() -> None:
@@ -137,7 +137,7 @@ async def main() -> None:
         elif order['do'] in ('check', 'confirm', 'guarded', 'leave', 'fail'):
             inboxes[order['id']].put_nowait(order['do'])
         else:
-            tasks[order['id']] = asyncio.create_task(carry_out(order))
+            tasks[order['id']] = asyncio.create_task(run_order(order))
 
 
 asyncio.run(main())
