@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from support.asking import await_that
-from support.name_server import DnsServer
+from support.dns_server import DnsServer
 from support.namespaces import is_inside
 
 ROUTER = '10.0.0.1'

@@ -7,8 +7,8 @@ import time
 from contextlib import suppress
 
 from support.asking import await_that
-from support.desk import UserEnvironment
 from support.run import Run
+from support.user_environment import UserEnvironment
 
 
 def nearly_full_terminal(user: UserEnvironment) -> int:

@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 
 from support.asking import await_that
-from support.desk import UserEnvironment, is_alive
 from support.ports import free_ports
 from support.run import Run
+from support.user_environment import UserEnvironment, is_alive
 
 
 @pytest.mark.smoke

@@ -5,8 +5,8 @@ from pathlib import Path
 import pytest
 
 from support.asking import await_that
-from support.desk import Terminal, UserEnvironment, is_alive
 from support.run import Run
+from support.user_environment import Terminal, UserEnvironment, is_alive
 
 SHELLS = [['bash'], ['dash'], ['fish', '--no-config'], ['zsh', '-f']]
 WORK = "sh -c 'echo begun; exec sleep 60'"

@@ -7,10 +7,10 @@ import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from support.asking import await_that
-from support.desk import UserEnvironment
 from support.ports import free_ports
 from support.proxy import Proxy
 from support.run import Run
+from support.user_environment import UserEnvironment
 
 MEBIBYTE = b'x' * (1 << 20)
 

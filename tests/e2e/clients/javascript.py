@@ -2,7 +2,7 @@
 import contextlib
 from collections.abc import Iterator
 
-from e2e.clients.puppet import Setup
+from e2e.clients.driver import Setup
 from support.checkout import ROOT
 from support.cluster import Cluster
 from support.run import Run

@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from e2e.clients.puppet import LANGUAGES, Driver
+from e2e.clients.driver import LANGUAGES, Driver
 from support.asking import await_that
 from support.cluster import Cluster
 from support.run import Run

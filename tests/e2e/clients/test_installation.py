@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from e2e.clients.puppet import GO, Setup, setup_for
+from e2e.clients.driver import GO, Setup, setup_for
 from support.checkout import ROOT
 from support.run import Run
 

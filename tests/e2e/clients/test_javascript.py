@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
+from e2e.clients.driver import Setup
 from e2e.clients.javascript import BLOCK, PACKAGE, one_member
-from e2e.clients.puppet import Setup
 from support.checkout import ROOT
 from support.run import Run
 

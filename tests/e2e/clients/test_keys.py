@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from e2e.clients.puppet import Driver, Setup, in_each_language
+from e2e.clients.driver import Driver, Setup, in_each_language
 from support.asking import await_that
 from support.proxy import Fault, Rejection
 

@@ -8,7 +8,7 @@ import time
 
 import pytest
 
-from e2e.clients.puppet import Setup, in_each_language
+from e2e.clients.driver import Setup, in_each_language
 from support.asking import await_that
 from support.proxy import Fault
 

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from e2e.clients.puppet import PYTHON, Setup, setup_for
+from e2e.clients.driver import PYTHON, Setup, setup_for
 from support.asking import await_that
 from support.run import Run
 

@@ -17,7 +17,8 @@ def test_the_alarm_and_event_references_are_complete():
         return len(re.findall(r'^\| `', (ROOT / 'docs/reference' / page).read_text(), re.M))
     codes = re.search(r'enum class AlarmCode.*?\}', (ROOT / 'alarms/alarm.h').read_text(), re.S)[0]
     assert rows('alarms.md') == codes.count(',')
-    assert rows('log-events.md') == (ROOT / 'daemon/logging/log_events.h').read_text().count('constexpr Event ')
+    events = (ROOT / 'daemon/logging/log_events.h').read_text()
+    assert rows('log-events.md') == events.count('constexpr Event ')
 
 
 def test_the_site_builds_with_every_page_and_loads_nothing_from_the_internet():

@@ -8,9 +8,9 @@ import time
 import pytest
 
 from e2e.models.client import UnknownOutcome
-from e2e.models.lies import wrong_responses
 from e2e.models.nemesis import Nemesis
-from e2e.models.story import Mismatch, draw_round, play, shrink
+from e2e.models.rounds import Mismatch, draw_round, play, shrink
+from e2e.models.wrong_responses import wrong_responses
 from support.cluster import Cluster
 
 CLIENTS = ['keys', 'locks', 'keys', 'locks', 'rivals', 'leases']

@@ -6,7 +6,7 @@ from datetime import datetime, timedelta, timezone
 
 import pytest
 
-from e2e.tls.workshop import NEW_KEY, CertFolder
+from e2e.tls.cert_folder import NEW_KEY, CertFolder
 from support.run import Run
 
 

@@ -3,7 +3,7 @@ import ssl
 import textwrap
 from datetime import datetime
 
-from e2e.tls.workshop import NEW_KEY, CertFolder
+from e2e.tls.cert_folder import NEW_KEY, CertFolder
 from support.run import Run
 
 

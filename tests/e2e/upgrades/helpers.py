@@ -1,7 +1,7 @@
 """Several upgrade tests share these helpers."""
 from typing import Any
 
-from e2e.upgrades.answers import history_of, read_state
+from e2e.upgrades.state import history_of, read_state
 from e2e.upgrades.usage import change_binary, make_leader, start, use_everything
 from support.cluster import Cluster
 from support.levels import NEWEST, gaveld_of

@@ -4,7 +4,7 @@ import time
 from datetime import datetime
 from pathlib import Path
 
-from e2e.upgrades.answers import history_of
+from e2e.upgrades.state import history_of
 from e2e.upgrades.usage import await_level, call, change_binary, expect_one_state, make_leader, start
 from support.asking import await_that
 from support.cluster import Cluster

@@ -5,8 +5,8 @@ from collections.abc import Callable, Sequence
 
 import pytest
 
-from e2e.upgrades.answers import expect_kept
 from e2e.upgrades.helpers import read_with_history
+from e2e.upgrades.state import expect_kept
 from e2e.upgrades.usage import expect_one_state, start, use_everything
 from support.cluster import Cluster
 from support.levels import gaveld_of

@@ -3,8 +3,8 @@ import json
 import signal
 import subprocess
 
-from e2e.upgrades.answers import expect_kept, read_state
 from e2e.upgrades.helpers import expect_release_rejects, move_apart, upgrade_binaries
+from e2e.upgrades.state import expect_kept, read_state
 from e2e.upgrades.usage import (await_level, call, change_binary, expect_one_state, finalise_upgrade, gavel,
                                 let_sessions_expire, start, start_at_level, use_everything)
 from support.asking import await_that

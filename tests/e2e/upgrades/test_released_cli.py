@@ -3,7 +3,7 @@ import json
 from pathlib import Path
 from typing import Any
 
-from e2e.upgrades.answers import history_of, listed
+from e2e.upgrades.state import history_of, listed
 from e2e.upgrades.usage import await_level, call, gavel, start_at_level
 from support.cluster import Cluster
 from support.levels import NEWEST, RELEASES, released_file

@@ -5,7 +5,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from itertools import permutations
 
-from e2e.upgrades.answers import history_of
+from e2e.upgrades.state import history_of
 from e2e.upgrades.usage import (JSON, await_level, call, change_binary, expect_one_state, finalise_upgrade,
                                 start, start_at_level)
 from support.asking import Answer

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from e2e.upgrades.answers import listed
+from e2e.upgrades.state import listed
 from e2e.upgrades.usage import change_binary, expect_one_state, finalise_upgrade, start_at_level
 from support.asking import Answer, ask, await_that
 from support.cluster import Cluster

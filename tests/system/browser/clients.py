@@ -1,4 +1,4 @@
-"""What others do while somebody looks at the page."""
+"""Acts as the other clients while a test looks at the web UI."""
 import json
 from typing import Any
 from urllib.parse import quote
@@ -22,7 +22,7 @@ def hold(member: Member, lock: str, session: str) -> int:
 
 
 def wait_for(member: Member, lock: str, session: str) -> None:
-    """The place in the queue outlasts the request."""
+    """Joins the lock's queue. The position in the queue outlasts the request."""
     connection = member.connect(0.05)
     ask(connection, 'PUT', f'/v1/locks/{quote(lock)}?wait=10m', json.dumps({'session': session}).encode())
     await_that('it waits', lambda: lock in call(member, 'GET', f'sessions/{session}')['waiting'])

@@ -1,4 +1,5 @@
-"""Headless Chromium, and a site for it. It speaks WebDriver itself: only Debian's Python has Selenium."""
+"""Runs headless Chromium and a site for it to load. This module speaks WebDriver directly, because only
+Debian's Python has Selenium."""
 import contextlib
 import functools
 import http.client
@@ -36,7 +37,8 @@ class Files(http.server.SimpleHTTPRequestHandler):
 
 @contextlib.contextmanager
 def site_of(folder: Path, fields: dict[str, str]) -> Iterator[str]:
-    """Gives its origin. The list of a folder serves as a page, and each answer has these header fields."""
+    """Serves the directory and yields its origin. The directory listing serves as a page, and each response
+    has these header fields."""
     with http.server.ThreadingHTTPServer(('127.0.0.1', 0), functools.partial(Files, folder, fields)) as site:
         threading.Thread(target=site.serve_forever, args=(0.05,), daemon=True).start()
         try:
@@ -67,7 +69,7 @@ class Page:
         self.post('/url', url=url)
 
     def run(self, program: str) -> Any:
-        """The body of an async function."""
+        """Runs the program as the body of an async function."""
         return self.post('/execute/sync', script=f'return (async () => {{ {program} }})()', args=[])
 
 

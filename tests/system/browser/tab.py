@@ -1,4 +1,4 @@
-"""A tab of Chromium. It acts only by the keyboard, so each act that a test makes works without a pointer."""
+"""Drives a Chromium tab. It uses only the keyboard, so every tested action works without a pointer."""
 import json
 import os
 import shutil
@@ -39,7 +39,7 @@ class Tab:
 
     def __exit__(self, failure: object, *_: object) -> None:
         try:
-            # The browser logs each refusal of the member, too.
+            # The browser also logs each request that the member rejects.
             faults = [each['message'] for each in self.driver.get_log('browser')
                       if each['level'] == 'SEVERE' and each['source'] != 'network']
             if failure:
@@ -53,7 +53,7 @@ class Tab:
             self.driver.quit()
 
     def requests(self) -> list[tuple[str, str]]:
-        """All so far: method and address."""
+        """Returns the method and URL of every request so far."""
         for entry in self.driver.get_log('performance'):
             message = json.loads(entry['message'])['message']
             if message['method'] == 'Network.requestWillBeSent':
@@ -120,7 +120,7 @@ class Tab:
             'features': [{'name': 'prefers-color-scheme', 'value': scheme}]})
 
     def examine(self, name: str) -> None:
-        """Contrast, width and the size of targets."""
+        """Checks contrast, page width and the size of touch targets."""
         self.script(Path(__file__).with_name('looks.js').read_text())
         for width, scheme in ((390, 'dark'), (390, 'light'), (1280, 'dark'), (1280, 'light')):
             self.resize(width, scheme)

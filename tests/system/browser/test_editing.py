@@ -1,4 +1,4 @@
-"""docs/web-ui.md: editing a value."""
+"""Tests the editing of values, as docs/web-ui.md describes it."""
 from selenium.webdriver import Keys
 
 from support.cluster import Cluster

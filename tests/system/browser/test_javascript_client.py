@@ -5,8 +5,8 @@ from collections.abc import Iterator
 
 import pytest
 
+from e2e.clients.driver import Setup
 from e2e.clients.javascript import BLOCK, PACKAGE, one_member
-from e2e.clients.puppet import Setup
 from support.asking import await_that
 from support.run import Run
 from system.browser.javascript_page import Page, chromium, site_of
@@ -20,7 +20,7 @@ PLAIN: dict[str, str] = {}
 
 @contextlib.contextmanager
 def page_for(run: Run, fields: dict[str, str]) -> Iterator[tuple[Page, Setup]]:
-    """It has a client, `gavel`, and another origin than the member."""
+    """Yields a page that has a client named `gavel` and a different origin from the member."""
     with site_of(PACKAGE, fields) as origin, one_member(run, f'--origins={origin}') as setup:
         with chromium() as page:
             page.go(origin)
@@ -33,7 +33,7 @@ def page_for(run: Run, fields: dict[str, str]) -> Iterator[tuple[Page, Setup]]:
 
 
 def test_a_page_keeps_its_lock_while_its_thread_is_blocked(run: Run) -> None:
-    # Only an isolated page can ask at once. Another first takes its worker's messages.
+    # Only an isolated page can check synchronously. Any other must first receive its worker's messages.
     for fields, asking in ((PLAIN, 'await lock.confirm()'), (ISOLATED, 'lock.check()')):
         with page_for(run, fields) as (page, setup):
             token, stored = page.run(f'''

@@ -1,4 +1,4 @@
-"""docs/web-ui.md: many locks, many changes, many tabs."""
+"""Tests the web UI with many locks, many changes and several tabs (docs/web-ui.md)."""
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -11,7 +11,7 @@ from support.run import Run
 from system.browser.clients import call, hold, open_session, put, wait_for
 from system.browser.tab import Tab
 
-# Notes, in each frame, the links and buttons that are not where they were when it first saw them.
+# This script records the links and buttons that have moved since it first saw them.
 WATCH_PLACES = '''
     const places = new Map();
     const moved = window.moved = new Set();
@@ -58,7 +58,7 @@ def test_of_100000_locks_it_shows_a_page_and_finds_any(run: Run) -> None:
 
 
 def stir(member: Member, sessions: list[str], turn: int) -> list[str]:
-    """The lock goes on to the next one, and names come and go. Gives the new queue."""
+    """Passes the lock to the next waiter, and creates and deletes names. Returns the new queue."""
     call(member, 'DELETE', f'sessions/{sessions[0]}')
     newcomer = open_session(member, f'{"long-" * (turn % 9)}host:{turn}')
     hold(member, f'app/{turn % 7}-{turn}', newcomer)

@@ -1,4 +1,4 @@
-"""The web UI's comparison of two texts."""
+"""Tests the web UI's comparison of two texts."""
 from support.run import check
 
 

@@ -1,4 +1,4 @@
-"""docs/web-ui.md: a deployment hangs."""
+"""Tests how the web UI helps to find and release a stuck lock (docs/web-ui.md)."""
 import os
 import re
 import signal

@@ -1,4 +1,4 @@
-"""The site that scripts/docs builds."""
+"""Tests the site that scripts/docs builds."""
 import functools
 import threading
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer

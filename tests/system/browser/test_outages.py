@@ -1,4 +1,4 @@
-"""docs/web-ui.md: members are lost, and one is replaced."""
+"""Tests the web UI while members fail and one is replaced (docs/web-ui.md)."""
 import signal
 
 from support.asking import await_that

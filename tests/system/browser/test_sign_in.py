@@ -1,4 +1,4 @@
-"""docs/web-ui.md: with access control."""
+"""Tests the web UI with access control enabled (docs/web-ui.md)."""
 from selenium.webdriver import Keys
 
 from support.access import ALL_KEYS, AccessCluster

@@ -1,4 +1,4 @@
-"""gavel lock as sudo, cron, an SSH server and systemd start it. The part has namespaces of its own."""
+"""Tests `gavel lock` under sudo, cron, an SSH server and systemd. The module runs in its own namespaces."""
 import os
 import shutil
 import signal
@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 
 from support.asking import await_that
-from support.desk import Terminal, UserEnvironment, is_alive
 from support.namespaces import MACHINE
 from support.ports import free_ports
 from support.run import Run
+from support.user_environment import Terminal, UserEnvironment, is_alive
 
 pytestmark = pytest.mark.namespace(MACHINE)
 
@@ -20,7 +20,7 @@ WORK = 'echo $$ >command; exec sleep 60'
 
 
 class Machine(UserEnvironment):
-    """Has a user `ann`, who is at home in the desk's folder. /etc and /run are this machine's alone."""
+    """A machine with a private /etc and /run, and a user `ann` whose home is the test's directory."""
 
     def __init__(self, run: Run) -> None:
         assert os.getpid() == 1, 'it runs in its namespaces'
@@ -34,7 +34,7 @@ class Machine(UserEnvironment):
         Path('/etc/shadow').write_text('root:*:::::::\nann:*:::::::\n')
         Path('/etc/sudoers').write_text('Defaults !fqdn, use_pty\nann ALL=(ALL) NOPASSWD: ALL\n')
         os.chown(self.folder, 60123, 60123)
-        # Ann may be unable to enter the build's folder.
+        # The user may be unable to enter the build directory.
         self.lock = [shutil.copy(run.programs / 'gavel', self.folder), f'--endpoint=127.0.0.1:{self.port}',
                      'lock', 'a']
 
@@ -90,7 +90,7 @@ def test_of_two_jobs_that_cron_starts_together_one_runs(run: Run) -> None:
 
 
 def serve_ssh(machine: Machine) -> list[str]:
-    """The words before a command that ann runs there."""
+    """Starts an SSH server, and returns the command prefix that runs a command there as ann."""
     port = free_ports(1)[0]
     (machine.folder / '.ssh').mkdir()
     assert machine.run('ssh-keygen', '-t', 'ed25519', '-N', '', '-f', 'key')[0] == 0
@@ -129,7 +129,8 @@ def remove_cgroup(cgroup: Path) -> None:
 
 
 def start_systemd(machine: Machine, unit: str) -> None:
-    """A user's manager that knows only the units in the folder, and sees only a cgroup of its own."""
+    """Starts a user manager that knows only the units in the test's directory and sees only its own cgroup.
+    """
     cgroups = machine.run('findmnt', '-nfo', 'TARGET', '-t', 'cgroup2')[1].decode().strip()
     own = Path('/proc/self/cgroup').read_text().split('0::')[-1].strip()
     cgroup = Path(cgroups + own, machine.folder.name)

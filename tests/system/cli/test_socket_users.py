@@ -1,4 +1,4 @@
-"""The Unix socket among several users, with a /run and a loopback of their own."""
+"""Tests the Unix socket with several users, in a private /run and network namespace."""
 import os
 import shutil
 import subprocess
@@ -21,7 +21,7 @@ def as_user(user: int) -> list[str]:
 
 
 def prepare(cluster: TlsCluster, user: int) -> None:
-    """The one member is to run as that user, with its socket where the unit has it."""
+    """Sets up the only member to run as that user, with its socket where the systemd unit puts it."""
     subprocess.run(['mount', '-t', 'tmpfs', '-o', 'mode=755', 'none', '/run'], check=True)
     FOLDER.mkdir(0o755)
     member = cluster.members[0]
@@ -37,7 +37,7 @@ def prepare(cluster: TlsCluster, user: int) -> None:
 
 
 def gavel(cluster: TlsCluster, user: int, line: str, **variables: str) -> str:
-    """All that it prints."""
+    """Runs gavel as that user, and returns its standard output and standard error."""
     return subprocess.run([*as_user(user), cluster.folder / 'gavel', *line.split()], text=True, timeout=60,
                           env={'PATH': os.environ['PATH'], **variables}, stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT).stdout
@@ -62,7 +62,7 @@ def test_everybody_passes_where_the_port_serves_everybody(run: Run) -> None:
         cluster.start()
         gavel(cluster, NOBODY, 'put a kept')
         assert gavel(cluster, OTHER, 'get a').strip() == 'kept'
-        # Whoever gives a file of TLS means the port.
+        # A client that is given a TLS file uses the TCP port.
         assert 'https://127.0.0.1:7400' in gavel(cluster, 0, 'get a', GAVEL_CA=str(cluster.member_ca.file))
 
 

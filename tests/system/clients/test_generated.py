@@ -1,6 +1,7 @@
-"""Clients that generators make from docs/openapi.yaml compile, and work.
+"""Clients that are generated from docs/openapi.yaml must compile and work.
 
---long adds the generators of generators/newer, which it installs from npm. They need Node.js 22.19."""
+--long adds the generators of generators/newer, which it installs from npm. They need Node.js 22.19.
+"""
 import json
 import shutil
 import subprocess
@@ -14,7 +15,7 @@ from support.member import Member
 from support.run import Run
 
 GENERATORS = Path(__file__).with_name('generators')
-# By the name of the program that uses what they make.
+# Each key names the program that uses the generator's output.
 COMMANDS = {
     'openapi-typescript': 'openapi-typescript ./openapi.yaml --output made/client.ts',
     'openapi-typescript-codegen': 'openapi --input ./openapi.yaml --output made --useOptions --useUnionTypes'}
@@ -44,7 +45,7 @@ def try_generator(name: str, command: str, modules: Path, folder: Path, member: 
     said = output_of(folder, 'node', 'compiled/program.js', f'http://127.0.0.1:{member.port}', name)
     assert said.endswith('done\n'), (name, said)
 
-    # A client that spoils a value on the way there might mend it on the way back.
+    # A client that corrupts a value when it writes might undo that when it reads.
     assert member.ask('GET', f'/v1/config/{name}/bytes').body == bytes(range(256)), name
     assert member.ask('GET', f'/v1/config/{name}/text').body == 'grün'.encode(), name
     lock = json.loads(member.ask('GET', f'/v1/locks/{name}').body)

@@ -1,4 +1,5 @@
-"""Requests at random. <s2> stands for the third session, and <i5> for the sixth index that was told."""
+"""Generates random Consul requests. <s2> stands for the third session, and <i5> for the sixth index that was
+returned."""
 import base64
 import json
 import random
@@ -24,12 +25,13 @@ class Drawn:
 
 
 class Drawing:
-    """Of one round: its keys have a folder of their own, so no lock-delay ends while they are used."""
+    """Generates one round's requests. Its keys have their own prefix, so no lock-delay ends while they are in
+    use."""
 
     def __init__(self, chance: random.Random, folder: str) -> None:
         self.chance, self.folder = chance, folder
         self.sessions = 0
-        self.indexes: dict[str, str] = {}  # By key, as it was last told.
+        self.indexes: dict[str, str] = {}  # This holds the last returned index of each key.
 
     def next(self) -> Drawn:
         kinds = [self.put, self.get, self.remove, self.transact, self.create_session, self.use_session]

@@ -1,4 +1,4 @@
-"""Consul, etcd and ZooKeeper, each alone on loopback."""
+"""Runs a single Consul, etcd or ZooKeeper server on loopback."""
 import contextlib
 import http.client
 import json

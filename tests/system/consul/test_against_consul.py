@@ -1,4 +1,4 @@
-"""Consul and three members get the same requests, and must give the same answers."""
+"""Consul and a cluster of three members get the same requests, and must give the same responses."""
 import json
 import re
 import time
@@ -18,7 +18,7 @@ INDEX = r'((?:Create|Modify)Index": ?|current modify index | != |cas=)(\d\d+|[2-
 
 @dataclass
 class Side:
-    """Ids and indexes differ, so each side numbers its own in the order in which it told them."""
+    """Ids and indexes differ between the servers, so each side numbers its own in order of appearance."""
     agent: Agent
     sessions: list[str] = field(default_factory=list)
     indexes: list[str] = field(default_factory=list)
@@ -55,7 +55,7 @@ class Side:
 
 
 def expect_index_fits(drawn: Drawn, answer: Answer, before: dict[str, Answer]) -> None:
-    """What a blocking query rests on. Consul's own index may go back."""
+    """Checks the rules of indexes that blocking queries rely on. Consul's own index may decrease."""
     if drawn.method != 'GET' or answer.status not in (200, 404) or 'X-Consul-Index' not in answer.headers:
         return
     last = before.get(drawn.target, answer)
@@ -66,14 +66,14 @@ def expect_index_fits(drawn: Drawn, answer: Answer, before: dict[str, Answer]) -
 
 
 def compare_a_round(drawing: Drawing, theirs: Side, ours: Side) -> int:
-    """Gives the number of requests. It ends before a lock-delay could."""
+    """Returns the number of requests. The round ends before a lock-delay could."""
     story: list[str] = []
     before: dict[str, Answer] = {}
     end = time.monotonic() + 30
     while len(story) < 150 and time.monotonic() < end:
         drawn = drawing.next()
         expected, (answer, told) = theirs.ask(drawn)[1], ours.ask(drawn)
-        if 'Conflicting flags' in expected:  # A departure: the token is left out.
+        if 'Conflicting flags' in expected:  # Gavel differs here: it omits the token.
             expected = expected.replace('&token=t', '')
         story.append(f'{drawn.method} {drawn.target} {drawn.body!r}\n    {told}')
         assert told == expected, '\n'.join([*story[-12:], f'Consul says:\n    {expected}'])

@@ -1,4 +1,4 @@
-"""`gavel import` of what the real Consul, etcd and ZooKeeper hold."""
+"""Tests `gavel import` with data from real Consul, etcd and ZooKeeper servers."""
 import base64
 import json
 import os
@@ -85,7 +85,7 @@ def test_from_etcd_keys_of_leases_stay_behind(run: Run) -> None:
 
 def test_from_zookeeper_znodes_become_keys(run: Run) -> None:
     with ConsulCluster(run) as cluster, zookeeper(cluster.folder) as port:
-        # The session outlives its program by a minute, and its ephemeral znode with it.
+        # The session and its ephemeral znode outlive the program by a minute.
         output_of(['/usr/bin/python3', '-c', ZNODES, f'127.0.0.1:{port}'])
         assert '/closed: permission denied' in cluster.gavel(f'import zookeeper 127.0.0.1:{port}', 115)
         assert 'ephemeral: 1' in cluster.gavel(f'import zookeeper 127.0.0.1:{port} --skip-unfit')

@@ -1,4 +1,4 @@
-"""Clients from Debian and npm, unchanged. Each works again and again while leaders are killed."""
+"""Runs unmodified Consul clients from Debian and npm repeatedly, while leaders are killed."""
 import os
 from collections.abc import Callable
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""Patroni runs PostgreSQL on three members, behind haproxy as docs/consul.md sets it."""
+"""Patroni runs PostgreSQL against three members, behind haproxy as configured in docs/consul.md."""
 import contextlib
 import http.client
 import json
@@ -21,7 +21,7 @@ from support.run import Run
 from system.consul.others import consul, is_listened_on, serving
 
 PROGRAMS = '/usr/lib/postgresql/15/bin'
-# initdb refuses root.
+# initdb refuses to run as root.
 USER: dict[str, Any] = {} if os.geteuid() else {'user': 'postgres', 'group': 'postgres', 'extra_groups': []}
 
 
@@ -72,13 +72,13 @@ class Patroni:
             with self.alone() as process:
                 yield process
         finally:
-            # Patroni lets its postmaster outlive it. This signal ends the postmaster's children, too.
+            # The postmaster outlives Patroni. This signal also stops the postmaster's children.
             with contextlib.suppress(FileNotFoundError, ProcessLookupError):
                 os.kill(int((self.folder / 'data/postmaster.pid').read_text().split()[0]), signal.SIGQUIT)
             await_that('PostgreSQL has ended', lambda: not is_listened_on(self.port))
 
     def state(self, target: str = '/patroni') -> Any:
-        """None: it is not in that role."""
+        """Returns None if Patroni is not in that role."""
         answer = ask(http.client.HTTPConnection('127.0.0.1', self.rest, timeout=30), 'GET', target)
         return json.loads(answer.body or '{}') if answer.ok else None
 
@@ -108,7 +108,7 @@ def test_patroni_keeps_postgresql_available(run: Run) -> None:
         cluster.folder.chmod(0o755)
         first, second = (Patroni(name, cluster.folder, port) for name in ('p1', 'p2'))
         stays.enter_context(first.running())
-        # Patroni waits for ever if the answer to its claim is lost with a member (docs/consul.md).
+        # Patroni waits forever if the response to its claim is lost with a member (docs/consul.md).
         await_that('it has claimed the bootstrap', lambda: 'trying to bootstrap' in first.log.read_text())
         cluster.lose_leader()
         first.await_role('primary')
@@ -117,7 +117,7 @@ def test_patroni_keeps_postgresql_available(run: Run) -> None:
         cluster.lose_leader()
         second.await_role('replica')
 
-        # Together they take longer than the session of the primary lives unrenewed.
+        # Together these rounds last longer than the TTL of the primary's session.
         before = first.state()
         for _ in range(40 if run.long else 5):
             cluster.lose_leader()
@@ -151,7 +151,7 @@ def test_patroni_keeps_postgresql_available(run: Run) -> None:
 
 
 def test_patroni_moves_from_consul_while_postgresql_runs(run: Run) -> None:
-    """The steps of docs/migrating.md."""
+    """Follows the steps of docs/migrating.md."""
     with ConsulCluster(run) as cluster, consul(cluster.folder) as old:
         cluster.folder.chmod(0o755)
         patroni, port = Patroni('p1', cluster.folder, old.port), cluster.agent().port

@@ -1,4 +1,4 @@
-"""The tests that tooz has for its drivers, as Debian ships them."""
+"""Runs the driver tests of tooz, as Debian ships them."""
 import os
 import re
 import subprocess

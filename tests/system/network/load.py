@@ -1,4 +1,4 @@
-"""Clients that read, write and lock at whichever members there are, and judge what they were told."""
+"""Runs clients that read, write and lock through any current member, and checks their responses."""
 import itertools
 import random
 import threading
@@ -18,7 +18,8 @@ class Load:
         self.over = threading.Event()
         self.histories: list[list[Operation]] = [[] for _ in range(KEYS)]
         self.statuses: Counter[int] = Counter()
-        self.holds: list[tuple[int, float, float]] = []  # A token, and from when until when it was sure.
+        # Each entry has a fencing token and the period in which the lock was certainly held.
+        self.holds: list[tuple[int, float, float]] = []
 
     def read_and_write(self, client: int) -> None:
         chance = random.Random(client)

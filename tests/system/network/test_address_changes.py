@@ -1,4 +1,4 @@
-"""Members get other addresses, and find each other again."""
+"""Members move to new addresses, and must find each other again."""
 import shutil
 
 import pytest

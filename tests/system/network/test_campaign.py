@@ -1,5 +1,5 @@
-"""Operators and accidents at random, on three to seven members under load. After each step the cluster
-must be whole, and have the write that was acknowledged before it."""
+"""Applies random operator actions and faults to three to seven members under load. After each step, the
+cluster must be healthy and have the write that was acknowledged before it."""
 import random
 import signal
 import time
@@ -62,7 +62,7 @@ class Campaign:
                     member.start()
 
     def change(self, words: list[str], leaving: list[HostMember]) -> None:
-        """Amid an accident, repeated until it succeeds. At that moment the removed members are killed."""
+        """Retries a change during a fault until it succeeds, and then kills the removed members at once."""
         fleet = self.fleet
         staying = [each for each in fleet.members if each not in leaving]
         accident = self.pool.submit(self.accident, self.some(staying), random.Random(self.chance.random()))
@@ -84,11 +84,11 @@ class Campaign:
             fleet.do(*words)
 
     def an_address(self) -> list[str]:
-        """One that another member had, or none."""
+        """Returns an address that another member once had, or an empty list."""
         return [self.left_addresses.pop()] if self.left_addresses and self.chance.random() < 0.5 else []
 
     def add(self, role: str, count: int) -> list[HostMember]:
-        self.fleet.dns_server.is_silent = False  # Nobody has looked a newcomer up before.
+        self.fleet.dns_server.is_silent = False  # No member has a joining member's name in its DNS cache.
         added = []
         for _ in range(min(count, MEMBERS_MAX - len(self.fleet.members))):
             self.fleet.by_name = self.chance.random() < 0.5

@@ -1,4 +1,4 @@
-"""Host names, with several addresses, in any case, and behind a name server that is slow or silent."""
+"""Tests host names with several addresses, in mixed case, and with a slow or unresponsive DNS server."""
 import signal
 import subprocess
 import time

@@ -1,4 +1,4 @@
-"""Service is back within an election timeout and a half after a cut has healed."""
+"""Service must resume within one and a half election timeouts after a partition heals."""
 import itertools
 import time
 
@@ -15,7 +15,7 @@ pytestmark = pytest.mark.namespace(HOSTS)
 
 @pytest.mark.timed_campaign
 def test_service_is_back_soon_whatever_the_length_of_the_cut(run: Run) -> None:
-    # The short run shares its processors with other tests, so its members are slower to judge.
+    # The short run shares its CPUs with other tests, so its members get a longer timeout.
     timeout_s = 0.5 if run.long else 0.7
     cuts = [('all', 0.9), ('all', 1.6), ('all', 4.2), ('leader', 1.7), ('follower', 1.7), ('one way', 1.6)]
     if run.long:

@@ -5,8 +5,8 @@ from datetime import datetime, timedelta
 
 import pytest
 
-from e2e.upgrades.answers import expect_kept, history_of
 from e2e.upgrades.helpers import read_with_history
+from e2e.upgrades.state import expect_kept, history_of
 from e2e.upgrades.usage import expect_one_state, finalise_upgrade, use_everything
 from support.cluster import Cluster
 from support.levels import COMMITS, NEWEST

@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from e2e.upgrades.answers import expect_kept, history_of, read_state
+from e2e.upgrades.state import expect_kept, history_of, read_state
 from e2e.upgrades.usage import await_level, expect_one_state, finalise_upgrade, use_everything
 from support.asking import ask
 from support.cluster import Cluster

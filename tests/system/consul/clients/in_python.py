@@ -1,4 +1,7 @@
-"""usage: in_python.py PORT    What a program does with python3-consul."""
+"""usage: in_python.py PORT
+
+Uses python3-consul as an application would.
+"""
 import sys
 import threading
 import time
@@ -13,7 +16,7 @@ assert entry is None
 other = consul.Consul(port=int(sys.argv[1]))
 began = time.monotonic()
 threading.Timer(0.2, lambda: other.kv.put('py/a', 'ü'.encode(), flags=2**63 + 1)).start()
-while entry is None:  # After a change of leader, the query of an absent key may end with a newer index.
+while entry is None:  # After a change of leader, the query of an absent key may return with a newer index.
     asked = index
     index, entry = kv.get('py/a', index=asked, wait='30s')
     assert int(index) > int(asked) and time.monotonic() - began < 30

@@ -5,8 +5,8 @@ from typing import Any
 
 from e2e.models.client import Client, Request, path, same
 from e2e.models.ephemeral import EphemeralKeys
+from e2e.models.key_history import KeyHistory
 from e2e.models.keys import GUARD, Done
-from e2e.models.past import KeyHistory
 from e2e.models.store import check_item
 from e2e.models.values import (BYTES, JSON, TEXT, Value, Written, compact, draw_json, draw_text, exact,
                                has_duplicates, member, render)

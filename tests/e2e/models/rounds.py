@@ -7,13 +7,13 @@ from dataclasses import dataclass
 from urllib.parse import quote
 
 from e2e.models.client import PARSE_ERRORS, SHOWN, Client, Difference, malformed
+from e2e.models.contention import Contention
 from e2e.models.leases import Leases
-from e2e.models.lies import WrongResponse
 from e2e.models.locks import LockUsers
-from e2e.models.many import ManyKeys
 from e2e.models.model import Model
-from e2e.models.rivals import Contention
+from e2e.models.transactions import ManyKeys
 from e2e.models.watches import Watcher, compare
+from e2e.models.wrong_responses import WrongResponse
 
 MODELS: dict[str, type[Model]] = {'keys': ManyKeys, 'locks': LockUsers}
 SHOWN_OF_SMALLEST = 40

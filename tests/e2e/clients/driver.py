@@ -47,7 +47,7 @@ from support.proxy import FaultPlan, Proxy
 from support.run import Run
 
 LANGUAGES = os.environ.get('GAVEL_CLIENTS', 'python,javascript,go').split(',')
-DRIVERS = Path(__file__).with_name('puppets')
+DRIVERS = Path(__file__).with_name('drivers')
 PYTHON = {'PYTHONPATH': str(ROOT / 'clients/python'), 'PYTHONDONTWRITEBYTECODE': '1'}
 GO = {'GOFLAGS': '-buildvcs=false', 'GOPROXY': 'off', 'GOCACHE': str(ROOT / 'build/go/cache'),
       'GOPATH': str(ROOT / 'build/go/path')}
@@ -59,7 +59,7 @@ def command_of(language: str) -> list[str]:
     if language != 'go':
         return {'python': [sys.executable, str(DRIVERS / 'in_python.py')],
                 'javascript': ['node', str(DRIVERS / 'in_javascript.mjs')]}[language]
-    program = str(ROOT / 'build/go/puppet')
+    program = str(ROOT / 'build/go/driver')
     with _building:
         subprocess.run(['go', 'build', '-o', program, '.'], cwd=DRIVERS / 'go', env={**os.environ, **GO},
                        check=True)
@@ -78,7 +78,7 @@ class Driver:
         self.events: list[dict[str, Any]] = []
         threading.Thread(target=self._listen, daemon=True).start()
 
-    def __enter__(self) -> 'Puppet':
+    def __enter__(self) -> 'Driver':
         return self
 
     def __exit__(self, *_: object) -> None:

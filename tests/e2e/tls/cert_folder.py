@@ -16,7 +16,7 @@ class CertFolder:
         self.scratch = tempfile.TemporaryDirectory()
         self.folder = Path(self.scratch.name)
 
-    def __enter__(self) -> 'Workshop':
+    def __enter__(self) -> 'CertFolder':
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -1,4 +1,4 @@
-module gavel.invalid/gavel.git/tests/e2e/clients/puppets/go
+module gavel.invalid/gavel.git/tests/e2e/clients/drivers/go
 
 go 1.19
 
