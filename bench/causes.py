@@ -1,18 +1,18 @@
-"""Divides the time of a slow answer among its causes, by what perf recorded of the whole machine."""
+"""Attributes the time of a slow response to its causes, from a perf recording of the whole machine."""
 import bisect
 import re
 from collections import Counter
 from collections.abc import Iterable
 from typing import NamedTuple
 
-PERIOD_S = 0.001  # Of the timer that samples each core, busy or idle.
+PERIOD_S = 0.001  # A timer samples each core at this period, whether it is busy or idle.
 SLOW_SYNC_S = 0.002
-# With these a commit writes, names and frees its files.
+# A commit writes, syncs and removes its files with these system calls.
 CALLS = 'fdatasync', 'fsync', 'sync_file_range', 'writev', 'pwrite64', 'ftruncate', 'unlinkat', 'close'
 EVENTS = [f'cpu-clock/period={round(PERIOD_S * 1e9)}/',
           *(f'syscalls:sys_{edge}_{call}' for call in CALLS for edge in ('enter', 'exit')),
-          'syscalls:sys_enter_pwritev']  # The journal's write waits for the disk, so it counts to its sync.
-FIELDS = 'comm,tid,cpu,time,event'  # Of perf script.
+          'syscalls:sys_enter_pwritev']  # The journal's write blocks on the disk, so it counts as sync time.
+FIELDS = 'comm,tid,cpu,time,event'  # These fields are requested from perf script.
 LINE = re.compile(r'\s*(?P<name>.+?)\s+(?P<thread>-?\d+)\s+\[(?P<core>\d+)\]\s+'
                   r'(?P<time>[\d.]+):\s+(?P<event>\S+)')
 LOG, STATE, KEEPER = 'gaveld-log', 'gaveld-state', 'gaveld-keeper'
@@ -21,23 +21,23 @@ Span = tuple[float, float]
 
 
 class Shares(NamedTuple):
-    """Seconds of one answer. Each moment counts for the first of these that applies."""
+    """Divides the seconds of one response. Each moment counts for the first cause that applies."""
 
-    machine: float  # A core gave no samples, so it did not run.
-    commit: float  # Most logs were in a slow sync, while a state was written to the same disk.
-    cut: float  # The same while a log was cut, or its journal moved to its tables.
-    disk: float  # The same without either.
+    machine: float  # A core produced no samples, so it was not running.
+    commit: float  # A majority of the logs was in a slow sync while a state was written to the same disk.
+    cut: float  # They were in a slow sync while a log was truncated or its journal was checkpointed.
+    disk: float  # They were in a slow sync without either activity.
     rest: float
-    threads: Counter[str]  # Samples during the rest, by the name of the thread.
+    threads: Counter[str]  # This counts the samples during the rest, by thread name.
 
     @property
     def own(self) -> float:
-        """What neither the machine nor the disk explains."""
+        """Returns the time that neither the machine nor the disk explains."""
         return self.commit + self.cut + self.rest
 
 
 def where_at_least(count: int, spans: Iterable[Span]) -> list[Span]:
-    """The times in which so many of the spans overlap, in order."""
+    """Returns the intervals in which at least `count` spans overlap, in order."""
     found: list[Span] = []
     depth, since = 0, 0.0
     for time, step in sorted(edge for begin, end in spans for edge in ((begin, 1), (end, -1))):
@@ -55,11 +55,11 @@ def covers(spans: list[Span], time: float) -> bool:
 
 
 class Trace:
-    """`lines` are those of perf script, and `majority` is how many logs an answer needs."""
+    """Parses the output of perf script. `majority` is the number of logs that a response needs."""
 
     def __init__(self, lines: Iterable[str], majority: int) -> None:
         self.samples: list[tuple[float, str]] = []
-        self.syncs: list[Span] = []  # Of the logs.
+        self.syncs: list[Span] = []  # These are the syncs of the logs.
         stalls: list[Span] = []
         writes: dict[str, list[Span]] = {STATE: [], KEEPER: []}
         sampled: dict[str, float] = {}

@@ -1,7 +1,8 @@
 #include "bench/client.h"
 #include "bench/http.h"
 
-// Consul's keys and sessions. A lock there is a key that a session has acquired; nobody queues.
+// This client uses Consul's keys and sessions. A lock is a key that a session has acquired, and
+// there is no queue.
 namespace gavel::bench {
 namespace {
 
@@ -20,7 +21,7 @@ public:
     }
     void close() override { http_.close(); }
 
-    // Consul does not store a value that is there already.
+    // Consul skips a write of an unchanged value, so each value is different.
     void put(std::uint64_t key, bool, Done done) override {
         const std::string serial = std::to_string(++serial_);
         if (value_.size() >= serial.size()) value_.replace(0, serial.size(), serial);
@@ -66,8 +67,8 @@ private:
               Done done) {
         http_.request(HttpRequest(method, target, host_, body).bytes(),
                       [done = std::move(done)](int status, std::string_view answer) {
-                          const int told = status == 200 && answer == "false" ? 409 : status;
-                          done({told == 200, told, 0});
+                          const int result = status == 200 && answer == "false" ? 409 : status;
+                          done({result == 200, result, 0});
                       });
     }
 

@@ -4,7 +4,8 @@
 #include "bench/grpc.h"
 #include "bench/protobuf.h"
 
-// etcd's gRPC API. The field numbers are those of its packages etcdserverpb, mvccpb and v3lockpb.
+// This client uses etcd's gRPC API. The field numbers are those of its packages etcdserverpb,
+// mvccpb and v3lockpb.
 namespace gavel::bench {
 
 namespace {
@@ -41,7 +42,7 @@ public:
     void get(std::uint64_t key, bool linearizable, Done done) override {
         ProtoWriter request;
         request.bytes(1, etcd_key(key));
-        if (!linearizable) request.number(7, 1);  // serializable
+        if (!linearizable) request.number(7, 1);  // Field 7 is `serializable`.
         call("/etcdserverpb.KV/Range", request, std::move(done));
     }
 
@@ -77,7 +78,7 @@ public:
     void transact(std::uint64_t first_key, std::uint64_t keys, Done done) override {
         ProtoWriter request;
         for (std::uint64_t i = 0; i < keys; ++i) {
-            // success, request_put
+            // The outer field is `success`, and the inner one is `request_put`.
             request.bytes(2,
                           ProtoWriter{}.bytes(2, put_request(first_key + i).message()).message());
         }
@@ -137,7 +138,7 @@ private:
     std::uint64_t serial_{};
     std::string lock_name_;
     std::uint64_t lease_{};
-    std::string held_;  // The key that holds the lock: what an unlock deletes.
+    std::string held_;  // An unlock deletes this key, which represents the lock.
     Done done_;
 };
 

@@ -12,9 +12,9 @@ public:
     void begin_hold(std::uint64_t lock, std::uint64_t token);
     void end_hold(std::uint64_t lock);
 
-    // Holds that began while another client held the same lock.
+    // Counts the holds that began while another client held the same lock.
     std::uint64_t overlaps() const { return overlaps_; }
-    // Holds whose fencing token was not above all earlier ones of the same lock.
+    // Counts the holds whose fencing token was not above all earlier ones of the same lock.
     std::uint64_t stale_tokens() const { return stale_tokens_; }
 
 private:

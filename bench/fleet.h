@@ -13,7 +13,7 @@
 
 namespace gavel::bench {
 
-// What the clients of the fleet scenario share: their thread, their schedule and their results.
+// The clients of the fleet scenario share this thread, schedule and set of results.
 struct Fleet {
     explicit Fleet(const Options& given) : options(given) {}
 
@@ -24,7 +24,7 @@ struct Fleet {
     }
     void record_failure(const Reply& reply) { result.count_error(reply.status, reply.code); }
 
-    // The key that the watchers follow.
+    // Returns the key that the watchers follow.
     std::string watched_key() const { return "bench-fleet/" + run + "/config"; }
 
     const Options& options;
@@ -38,12 +38,13 @@ struct Fleet {
     Histogram releases{};
     std::uint64_t keep_alives{};
     std::uint64_t lost_locks{};
-    // A repeated release that finds no session cannot tell its own first attempt from a loss.
+    // A retried release that finds no session cannot distinguish its own first attempt from a loss.
     std::uint64_t ambiguous_releases{};
 
-    std::map<std::uint64_t, Clock::time_point> published_at{};  // By the watched key's version.
+    // This maps each version of the watched key to the time of its put.
+    std::map<std::uint64_t, Clock::time_point> published_at{};
     Histogram event_delays{};
-    std::uint64_t wrong_events{};  // Skipped, repeated or out of order.
+    std::uint64_t wrong_events{};  // These were skipped, repeated or out of order.
     std::uint64_t watch_resets{};
 };
 

@@ -7,15 +7,15 @@
 
 namespace gavel::bench {
 
-// One client of the fleet. It takes its lock once per interval, holds it and releases it. It
-// keeps its session alive and detects a loss by the rules of the client libraries.
+// A FleetLocker is one client of the fleet. It takes its lock once per interval, holds it and
+// releases it. It keeps its session alive and detects a loss as the client libraries do.
 class FleetLocker {
 public:
     struct Plan {
         std::uint64_t lock{};
         Clock::time_point first_due{};
         Clock::duration hold{};
-        Clock::duration interval{};  // From one round's start to the next.
+        Clock::duration interval{};  // This is the time from one round's start to the next.
     };
 
     FleetLocker(Fleet& fleet, std::size_t index, Plan plan);
@@ -27,7 +27,7 @@ private:
     enum class Phase : std::uint8_t {
         idle,
         acquiring,
-        confirming,  // Granted, but the lease is too old to be used before a keep-alive.
+        confirming,  // The lock is granted, but the lease is too old to use before a keep-alive.
         holding,
         releasing,
         finished,

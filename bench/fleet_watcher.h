@@ -25,7 +25,7 @@ private:
     Fleet& fleet_;
     GavelConnection connection_;
     boost::asio::steady_timer timer_;
-    std::string position_;  // Empty until the snapshot has been read.
+    std::string position_;  // This is empty until the snapshot has been read.
     std::uint64_t version_{};
 };
 

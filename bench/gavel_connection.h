@@ -12,17 +12,17 @@
 
 namespace gavel::bench {
 
-// The end of one call. The texts are valid only during the callback.
+// A Reply is the result of one call. Its strings are valid only during the callback.
 struct Reply {
-    int status{};             // 0: no member responded.
-    std::string_view code{};  // Empty on success.
+    int status{};             // This is 0 if no member responded.
+    std::string_view code{};  // This is empty on success.
     std::string_view body{};
     bool was_repeated{};  // An earlier attempt of this call may have been executed.
 
     bool ok() const { return status >= 200 && status < 300; }
 };
 
-// How long a call is retried. The defaults are those of the client libraries.
+// Limits how long a call is retried. The defaults are those of the client libraries.
 struct Patience {
     std::chrono::milliseconds total{15'000};
     std::chrono::milliseconds attempt{5'000};
@@ -42,11 +42,11 @@ public:
                     KeyMode mode, Retried retried);
 
     void open(HttpConnection::Opened opened);
-    // Also abandons the open call, whose callback is then never called.
+    // This also abandons the current call, whose callback is then never called.
     void close();
 
     void send(const HttpRequest& request, Replied replied, Patience patience = {});
-    // Like send(), with an idempotency key.
+    // Works like send(), but adds an idempotency key.
     void write(const HttpRequest& request, Replied replied, Patience patience = {});
 
     const std::string& host() const { return host_; }
@@ -67,13 +67,13 @@ private:
     std::vector<Endpoint> endpoints_;
     std::size_t member_{};
     std::string host_;
-    Retried retried_;  // Empty if calls are not retried.
+    Retried retried_;  // This is empty if calls are not retried.
     HttpConnection http_;
     IdempotencyKeys keys_;
     boost::asio::steady_timer timer_;
     std::uint64_t timer_generation_{};
 
-    // The open call.
+    // These members describe the current call.
     std::string request_;
     std::size_t key_field_size_{};
     Replied replied_;

@@ -22,12 +22,12 @@ public:
 
     // `fields` are further members of the JSON body, each followed by a comma.
     void acquire(std::string path, std::string fields, GavelConnection::Replied replied);
-    // Also cleans up after a failed acquire that left a session.
+    // This also cleans up after a failed acquire that left a session.
     void release(GavelConnection::Replied replied);
 
-    // Empty if there is none.
+    // Returns an empty string if there is no session.
     const std::string& session() const { return session_; }
-    // Whether the latest acquire found the lock held.
+    // Returns whether the latest acquire found the lock held.
     bool was_contended() const { return was_contended_; }
 
 private:
@@ -40,7 +40,7 @@ private:
     GavelConnection& connection_;
     std::string ttl_;
     SessionOpened session_opened_;
-    bool has_one_request_locks_{true};  // False below format level 8.
+    bool has_one_request_locks_{true};  // This is false below format level 8.
     std::string path_;
     std::string fields_;
     std::string session_;

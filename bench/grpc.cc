@@ -19,7 +19,7 @@ namespace {
 
 // Each gRPC message starts with a compression flag and a big-endian length of four bytes.
 constexpr std::size_t grpc_prefix_bytes = 5;
-// Large enough that flow control never slows the server.
+// The window is large enough that flow control never slows the server.
 constexpr std::int32_t http2_window_bytes = 16 << 20;
 
 std::string_view as_text(const std::uint8_t* bytes, std::size_t size) {
@@ -57,7 +57,7 @@ struct GrpcConnection::Callbacks {
         if (frame->hd.stream_id != self.stream_id_) return 0;
         if (as_text(name, name_size) != "grpc-status") return 0;
         const std::string_view text = as_text(value, value_size);
-        int status = 2;  // UNKNOWN
+        int status = 2;  // Status 2 is UNKNOWN.
         std::from_chars(text.data(), text.data() + text.size(), status);
         self.status_ = status;
         self.has_ended_ = true;

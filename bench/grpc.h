@@ -12,8 +12,8 @@ struct nghttp2_session;
 
 namespace gavel::bench {
 
-// A gRPC client on one HTTP/2 connection, with one call at a time.
-// Used only on the thread of its io_context, which must not run after it is destroyed.
+// Makes gRPC calls on one HTTP/2 connection, one at a time. It is used only on the thread of its
+// io_context, which must not run after it is destroyed.
 class GrpcConnection final : private Connection::Handler {
 public:
     using Opened = std::function<void(bool open)>;
@@ -52,7 +52,7 @@ private:
     std::string output_;
     Opened opened_;
 
-    // The open call.
+    // These members describe the current call.
     std::int32_t stream_id_{};
     std::string unsent_;
     std::string undelivered_;

@@ -1,6 +1,6 @@
-"""Heavy clients, one row of bench/neighbours each.
+"""Defines the heavy clients, one for each row of bench/neighbours.
 
-A row prepares its cluster, and gives the clients that are then repeated until the run ends."""
+A row prepares its cluster, and returns the clients that are then repeated until the run ends."""
 import asyncio
 import json
 import random
@@ -25,28 +25,29 @@ def post(target: str, body: object) -> bytes:
 
 
 class Crowd:
-    """Speaks HTTP over bare sockets, so that the members get most of the processors."""
+    """Sends HTTP requests over raw sockets, which leaves most of the CPU time to the members."""
 
     def __init__(self, ports: list[int], gavel: str) -> None:
-        self.ports, self.gavel = ports, gavel  # The leader's port is the first.
-        self.statuses: Counter[int] = Counter()  # 0: no answer.
-        self.idle: dict[int, list[tuple[socket.socket, float]]] = {port: [] for port in ports}  # Since when.
+        self.ports, self.gavel = ports, gavel  # The leader's port comes first.
+        self.statuses: Counter[int] = Counter()  # Status 0 means that there was no response.
+        # Each idle connection is stored with the time of its last use.
+        self.idle: dict[int, list[tuple[socket.socket, float]]] = {port: [] for port in ports}
         self.loop = asyncio.get_running_loop()
         self.bin = bytearray(MIB)
 
     async def connect(self, port: int) -> socket.socket:
         link = socket.socket()
         link.setblocking(False)
-        # Without TIME_WAIT, which would use up the ports.
+        # This avoids TIME_WAIT, which would exhaust the ports.
         link.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, bytes([1, 0, 0, 0, 0, 0, 0, 0]))
         await self.loop.sock_connect(link, ('127.0.0.1', port))
         return link
 
-    async def ask(self, text: bytes, port: int = 0) -> tuple[int, bytes]:
-        """Status and beginning of the answer. After a 503 it waits a tenth of what it is told to."""
+    async def send(self, text: bytes, port: int = 0) -> tuple[int, bytes]:
+        """Returns the status and the start of the body. After a 503 it waits a tenth of Retry-After."""
         port = port or random.choice(self.ports)
         if self.idle[port] and self.loop.time() - self.idle[port][-1][1] > 60:
-            self.idle[port].clear()  # The member closes them soon, and that would count as no answer.
+            self.idle[port].clear()  # The member closes them soon, which would count as no response.
         link = self.idle[port].pop()[0] if self.idle[port] else await self.connect(port)
         status, body = 0, b''
         with suppress(OSError, IndexError):
@@ -63,7 +64,7 @@ class Crowd:
         return status, body
 
     async def get(self, text: bytes) -> Any:
-        while (answer := await self.ask(text))[0] in (0, 503, 504):
+        while (answer := await self.send(text))[0] in (0, 503, 504):
             pass
         assert answer[0] < 300, answer
         return json.loads(answer[1])
@@ -77,14 +78,14 @@ class Crowd:
         return sum(await asyncio.gather(*(some() for _ in range(at_once))), [])
 
     async def fill(self, keys: int) -> int:
-        """Small keys below big/. Gives a revision that has them all."""
+        """Puts small keys below big/, and returns a revision that has them all."""
         puts = ([{'put': {'key': f'big/{key}', 'value': 'v'}} for key in range(first, first + 100)]
                 for first in range(0, keys, 100))
         done = await self.get_all((post('transactions', {'then': some}) for some in puts), 8)
         return max(int(each['revision']) for each in done)
 
     async def burst(self, texts: list[bytes], ports: list[int], stack: ExitStack) -> list[socket.socket]:
-        """Connects for each, then sends all at once. The connections end with `stack`."""
+        """Opens a connection for each request, then sends them all at once. `stack` closes them."""
         links = [stack.enter_context(await self.connect(random.choice(ports))) for _ in texts]
         for link, text in zip(links, texts):
             link.send(text)
@@ -119,7 +120,7 @@ async def idle(crowd: Crowd, size: int) -> Clients:
 
 
 async def puts(value_bytes: int, crowd: Crowd, size: int) -> Clients:
-    return [partial(crowd.ask, request('PUT', f'config/big/{i}', bytes(value_bytes))) for i in range(size)]
+    return [partial(crowd.send, request('PUT', f'config/big/{i}', bytes(value_bytes))) for i in range(size)]
 
 
 async def page_of(byte: bytes, crowd: Crowd) -> bytes:
@@ -132,12 +133,12 @@ async def unread_lists(crowd: Crowd, size: int) -> Clients:
 
 
 async def escapes(crowd: Crowd, size: int) -> Clients:
-    return [partial(crowd.ask, await page_of(b'\1', crowd), crowd.ports[0])] * size
+    return [partial(crowd.send, await page_of(b'\1', crowd), crowd.ports[0])] * size
 
 
 async def rollbacks(keys: int, query: str, crowd: Crowd, size: int) -> Clients:
     text = post(f'rollback{query}', {'prefix': 'big/', 'to_revision': await crowd.fill(keys)})
-    return [partial(crowd.ask, text)] * size
+    return [partial(crowd.send, text)] * size
 
 
 async def resumes(crowd: Crowd, size: int) -> Clients:
@@ -166,7 +167,7 @@ async def fan_out(crowd: Crowd, size: int) -> Clients:
 async def deletes(crowd: Crowd, size: int) -> Clients:
     async def once() -> None:
         await crowd.fill(size)
-        await crowd.ask(request('DELETE', 'config/big?recursive=true'))
+        await crowd.send(request('DELETE', 'config/big?recursive=true'))
 
     return [once]
 
@@ -176,7 +177,7 @@ async def schemas(crowd: Crowd, size: int) -> Clients:
     text = json.dumps({'properties': fields}).encode()
     await crowd.get_all((request('PUT', f'schemas/s{i}/', text, 'application/json') for i in range(size)), 4)
     texts = [request('PUT', f'config/s{i}/k', b'{"field_1":"v"}', 'application/json') for i in range(size)]
-    return [lambda: crowd.ask(random.choice(texts), crowd.ports[0])] * 64
+    return [lambda: crowd.send(random.choice(texts), crowd.ports[0])] * 64
 
 
 async def backup(crowd: Crowd, size: int) -> Clients:
@@ -217,17 +218,17 @@ async def deadlocks(crowd: Crowd, size: int) -> Clients:
     writer, holder, *sharers = await sessions(crowd, 2 * size + 2)
     await crowd.get_all([acquire('t', holder), *(acquire('s', each, 'shared') for each in sharers)])
     await crowd.hang_up_later([acquire('s?wait=10m', writer)], crowd.ports, 0.1)
-    return [partial(crowd.ask, acquire('t?wait=5s', each)) for each in sharers[:size]]
+    return [partial(crowd.send, acquire('t?wait=5s', each)) for each in sharers[:size]]
 
 
-# By name: what it is, its size, and who prepares it.
+# Each row has a description, a default size and a function that prepares it.
 ROWS: dict[str, tuple[str, int, Callable[[Crowd, int], Awaitable[Clients]]]] = {
-    'idle': ('nobody: the noise of the machine', 0, idle),
+    'idle': ('no heavy clients, which shows the noise of the machine', 0, idle),
     'large-puts': ('{} clients put 1 MiB each', 200, partial(puts, MIB)),
     'medium-puts': ('{} clients put 100 kB each', 512, partial(puts, 100_000)),
-    'unread-lists': ('{} clients ask for a list of 4 MiB and read nothing', 400, unread_lists),
+    'unread-lists': ('{} clients request a list of 4 MiB and read nothing', 400, unread_lists),
     'escapes': ('{} clients read pages full of escapes', 50, escapes),
-    'rollbacks': ('{} clients have a rollback over 101,000 keys refused', 16,
+    'rollbacks': ('{} clients request a rollback of 101,000 keys, which is rejected', 16,
                   partial(rollbacks, 101_000, '')),
     'dry-runs': ('{} clients plan a rollback over 98,000 keys', 8,
                  partial(rollbacks, 98_000, '?dry_run=true')),
@@ -237,6 +238,6 @@ ROWS: dict[str, tuple[str, int, Callable[[Crowd, int], Awaitable[Clients]]]] = {
     'schemas': ('64 clients put under {} schemas of 45 kB', 900, schemas),
     'backup': ('gavel backup of {} MiB', 900, backup),
     'ls': ('gavel ls of {} keys', 900_000, listing),
-    'queue': ('{} sessions wait for one lock, and a third asks again', 48_000, queue),
-    'deadlocks': ('{} who share a wanted lock queue for another', 2_000, deadlocks),
+    'queue': ('{} sessions wait for one lock, and a third of them retry', 48_000, queue),
+    'deadlocks': ('{} holders of a contended shared lock queue for another lock', 2_000, deadlocks),
 }

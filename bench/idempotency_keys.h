@@ -7,12 +7,12 @@
 namespace gavel::bench {
 
 enum class KeyMode : std::uint8_t {
-    sequenced,  // As the CLI and the client libraries send them.
-    plain,      // A unique text for each write, as a script or a proxy sends it.
+    sequenced,  // The CLI and the client libraries send these.
+    plain,      // Each write has a unique text, as a script or a proxy would send.
     none,
 };
 
-// Makes the idempotency keys of one client, which has at most one write open at a time.
+// Creates the idempotency keys of one client, which has at most one write in flight.
 class IdempotencyKeys {
 public:
     using Clock = std::chrono::steady_clock;
@@ -20,7 +20,7 @@ public:
     // The client id is random.
     explicit IdempotencyKeys(KeyMode mode);
 
-    // Starts a new write and returns the key for all of its attempts. Empty for KeyMode::none.
+    // Starts a new write and returns the key for all of its attempts, or "" for KeyMode::none.
     std::string next(Clock::time_point now);
 
     // Records the Gavel-Revision of any response.

@@ -99,7 +99,6 @@ public:
 
     void measure() {
         if (runners_.empty()) return;
-        measuring_ = true;
         begin_ = Clock::now() + (work_ == Work::fill ? Clock::duration{} : options_.warmup);
         end_ = work_ == Work::fill ? Clock::time_point::max() : begin_ + options_.duration;
         if (has_session(work_) && !runners_.front()->session().empty()) start_keeper();
@@ -147,7 +146,6 @@ public:
     }
     std::size_t clients() const { return clients_; }
 
-    bool is_measuring() const { return measuring_; }
     const Options& options() const { return options_; }
     Work work() const { return work_; }
     boost::asio::io_context& io() { return io_; }
@@ -189,7 +187,6 @@ private:
     std::size_t kept_{};
     std::size_t opening_{}, ready_{}, finished_{};
     std::pair<std::uint64_t, std::uint64_t> keys_{};
-    bool measuring_{};
     Clock::time_point begin_{}, end_{};
     Result result_;
 };

@@ -15,7 +15,7 @@ class MemoryLog:
 
     def __init__(self, cluster: Any) -> None:
         self.cluster = cluster
-        self.samples: list[tuple[float, list[int]]] = []  # Seconds, and each member's kB.
+        self.samples: list[tuple[float, list[int]]] = []  # Each has the time and every member's size in kB.
         self.stopped = threading.Event()
         self.thread = threading.Thread(target=self.sample_until_stopped, daemon=True)
 

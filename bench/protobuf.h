@@ -5,13 +5,13 @@
 #include <string>
 #include <string_view>
 
-// The part of the Protocol Buffers wire format that etcd's messages need.
+// This is the part of the Protocol Buffers wire format that etcd's messages need.
 namespace gavel::bench {
 
 class ProtoWriter {
 public:
     ProtoWriter& number(std::uint32_t field, std::uint64_t value);
-    // Also for strings and nested messages.
+    // This also writes strings and nested messages.
     ProtoWriter& bytes(std::uint32_t field, std::string_view value);
 
     const std::string& message() const { return message_; }
@@ -24,8 +24,8 @@ private:
 
 struct ProtoField {
     std::uint32_t number{};
-    std::uint64_t value{};     // Of a varint.
-    std::string_view bytes{};  // Of any other field.
+    std::uint64_t value{};     // This is set for a varint.
+    std::string_view bytes{};  // This is set for any other field.
 };
 
 // Removes the first field from a message. Returns nothing at its end or at malformed input.

@@ -1,6 +1,6 @@
-"""Loads two clusters of Gavel in short turns, so that both meet the same neighbours on the machine.
+"""Loads two Gavel clusters in short alternating turns, so that both see the same noise on the machine.
 
-Whole runs one after the other differ by ten per cent there, which hides a cost of two.
+Consecutive whole runs differ by ten per cent on a shared machine, which hides a cost of two per cent.
 """
 import re
 import signal
@@ -12,28 +12,28 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-# The request that ends one operation of a scenario.
+# This request completes one operation of each scenario.
 LAST_REQUEST = {'put': ('PUT', '/v1/config/'), 'get': ('GET', '/v1/config/'),
                 'lock': ('DELETE', '/v1/sessions/')}
 ANSWERS = re.compile(r'^gavel_http_requests_total{method="(\w*)",route="(.*)",status="(\d+)"} (\d+)$', re.M)
 
 
 @dataclass
-class Spent:
+class Cost:
     operations: int
     rate: float
-    microseconds: float  # Of the members' processor time, for one operation.
+    microseconds: float  # This is the members' CPU time per operation.
 
 
 class Load:
-    """A generator that keeps its connections, and is stopped between its turns."""
+    """Runs a load generator that is suspended between its turns and keeps its connections."""
 
     def __init__(self, stack: ExitStack, cluster: Any, programs: Path, scenario: str, clients: int) -> None:
         self.cluster, self.scenario, self.clients = cluster, scenario, clients
         before = self.operations()
         self.process = stack.enter_context(subprocess.Popen(
             [programs / 'gavel-bench', scenario, '--keys=10000', '--no-prepare', '--duration=3600s',
-             f'--clients={clients}', *cluster.to_reach()], stdout=subprocess.DEVNULL))
+             f'--clients={clients}', *cluster.bench_options()], stdout=subprocess.DEVNULL))
         stack.callback(self.process.kill)
         # The generator begins once all its connections are open.
         cluster.wait_until(lambda: self.operations() > before + 20 * clients, 'loaded')
@@ -56,7 +56,7 @@ class Load:
 
     def pause(self) -> None:
         self.process.send_signal(signal.SIGSTOP)
-        time.sleep(0.02 + self.clients / 5_000)  # For the requests that are under way.
+        time.sleep(0.02 + self.clients / 5_000)  # This lets the requests in flight finish.
 
     def begin(self) -> None:
         self.operations_before, self.nanoseconds_before = self.operations(), self.nanoseconds()
@@ -69,19 +69,19 @@ class Load:
         self.seconds, self.turns = self.seconds + time.monotonic() - began, self.turns + 1
         self.pause()
 
-    def spent(self) -> Spent:
+    def cost(self) -> Cost:
         nanoseconds = self.nanoseconds() - self.nanoseconds_before
         operations = self.operations() - self.operations_before
         if self.process.poll() is not None or operations == 0:
             raise SystemExit(f'the load on {self.cluster.name} has ended')
-        # What is answered after a turn has had time that nobody counted, and would flatter the slower one.
+        # Responses after a turn took time that was not measured, and would favour the slower cluster.
         in_time = operations - self.turns * self.clients
-        return Spent(operations, in_time / self.seconds, nanoseconds / operations / 1000)
+        return Cost(operations, in_time / self.seconds, nanoseconds / operations / 1000)
 
 
 def in_pairs(both: Sequence[Any], programs: Path, scenario: str, clients: int, pairs: int, seconds: float,
-             turn_s: float) -> Iterator[list[Spent]]:
-    """In one pair each cluster has `seconds` of load."""
+             turn_s: float) -> Iterator[list[Cost]]:
+    """Yields the results of each pair of runs, in which each cluster gets `seconds` of load."""
     with ExitStack() as stack:
         loads = [Load(stack, cluster, programs, scenario, clients) for cluster in both]
         for pair in range(pairs):
@@ -90,4 +90,4 @@ def in_pairs(both: Sequence[Any], programs: Path, scenario: str, clients: int, p
             for _ in range(max(1, round(seconds / turn_s))):
                 for load in loads[::1 if pair % 2 else -1]:
                     load.take_turn(turn_s)
-            yield [load.spent() for load in loads]
+            yield [load.cost() for load in loads]

@@ -1,4 +1,4 @@
-"""MkDocs hooks for scripts/docs."""
+"""Defines the MkDocs hooks for scripts/docs."""
 import re
 from pathlib import Path
 

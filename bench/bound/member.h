@@ -8,19 +8,20 @@
 #include <unordered_map>
 #include <vector>
 
-#include "bench/bound/wire.h"
+#include "bench/bound/sockets.h"
 
 namespace gavel::bound {
 
-// One of three members that do only what no lock service can leave out: a write is on two disks
-// before its answer, and the leader hears of a follower before it answers a read. Member 0 leads
-// for ever. Nothing is checked, remembered or recovered, and only gavel-bench is understood.
+// A Member is one of the three processes of the baseline server, which does only what every lock
+// service must: a write is on two disks before its response, and the leader contacts a follower
+// before it serves a read. Member 0 is always the leader. The server validates and recovers
+// nothing, and supports only gavel-bench. main() owns it and runs it on the only thread.
 class Member {
 public:
     struct Options {
         std::uint32_t number{};
         std::uint16_t port{};
-        std::uint16_t leaders_port{};  // For members.
+        std::uint16_t leaders_port{};  // The followers connect to this port.
         std::string journal{};
     };
 
@@ -30,61 +31,65 @@ public:
 private:
     using Clock = std::chrono::steady_clock;
     enum class Kind : std::uint32_t { put, lock, unlock, watch, unwatch };
-    struct Asker {
+    struct Requester {
         std::uint32_t member{};
-        Wires::Id client{};
+        Sockets::Id client{};
     };
-    struct Command {  // The name and the value follow it.
+    struct Command {  // The name and the value follow this header.
         Kind kind{};
-        Asker asker{};
+        Requester requester{};
         std::uint32_t name_bytes{};
         std::uint32_t value_bytes{};
     };
-    // Between members. Commands follow it. Batches and rounds are counted from 1.
+    // Members exchange this header, followed by commands. Batches and rounds count from 1.
     struct Frame {
         std::uint64_t bytes{};
-        std::uint64_t batch{};  // Of the leader: the latest that is chosen. Else: that is synced.
+        // The leader sends its latest chosen batch, and a follower its latest synced one.
+        std::uint64_t batch{};
         std::uint64_t round{};
     };
     struct Read {
-        Wires::Id client{};
+        Sockets::Id client{};
         std::string key{};
     };
 
-    std::size_t on_request(Wires::Id client, std::string_view bytes);
-    std::size_t on_frame(Wires::Id from, std::string_view bytes);
-    void collect(Kind kind, Wires::Id client, std::string_view name, std::string_view value);
-    bool others_wait() const;  // Their clients must hear at once of what is chosen.
+    std::size_t on_request(Sockets::Id client, std::string_view bytes);
+    std::size_t on_frame(Sockets::Id from, std::string_view bytes);
+    void collect(Kind kind, Sockets::Id client, std::string_view name, std::string_view value);
+    // Returns whether the followers have clients that must learn at once what is chosen.
+    bool others_wait() const;
     void lead();
     void follow();
-    void tell(std::uint64_t batch, std::string_view commands);
+    void send_frame(std::uint64_t batch, std::string_view commands);
     void sync(std::string_view commands);
     void execute_chosen();
     void execute(const Command& command, const std::string& name, std::string_view value);
-    void grant(const Asker& asker) const;
+    void grant(const Requester& requester) const;
 
     std::uint32_t number_;
-    Wires wires_;
-    std::vector<Wires::Id> peers_;
+    Sockets sockets_;
+    std::vector<Sockets::Id> peers_;
     int journal_;
     std::size_t journal_at_ = 0;
-    std::string collected_;  // For the next batch.
+    std::string collected_;  // These commands form the next batch.
     std::string unsynced_;
     std::deque<std::string> unexecuted_;
-    std::uint64_t batches_ = 0, chosen_ = 0, executed_ = 0, told_ = 0;
+    std::uint64_t batches_ = 0, chosen_ = 0, executed_ = 0, reported_ = 0;
     std::uint64_t round_ = 0, confirmed_ = 0;
-    int watches_ = 0;  // At all members.
+    int watches_ = 0;  // This counts the watches at all members.
     Clock::time_point forwarded_at_{};
     std::uint64_t forwarded_batch_ = 0;
-    std::string held_;  // For the second follower. No majority needs it, so no timer sends it.
+    // These frames are delayed for the second follower. No majority needs them, so no timer sends
+    // them.
+    std::string held_;
     Clock::time_point held_until_{};
     std::vector<Read> coming_reads_, reads_in_round_;
     std::uint64_t sessions_ = 0;
-    std::uint64_t revision_ = 0;       // Puts so far.
-    std::vector<Wires::Id> watchers_;  // Of every key.
-    std::string events_;               // That they have not been sent.
+    std::uint64_t revision_ = 0;         // This counts the puts.
+    std::vector<Sockets::Id> watchers_;  // Each watches every key.
+    std::string events_;                 // These have not been sent to the watchers yet.
     std::unordered_map<std::string, std::string> keys_;
-    std::unordered_map<std::string, std::deque<Asker>> locks_;  // The holder first.
+    std::unordered_map<std::string, std::deque<Requester>> locks_;  // The holder comes first.
 };
 
 }  // namespace gavel::bound

@@ -1,6 +1,6 @@
-// Command tight_loop puts a key and takes a lock through the Go library, in turn and without a pause.
-// It prints the count, the latency and the failures of each kind of call as JSON.
-// It finds the members by GAVEL_ENDPOINTS.
+// Command tight_loop alternately puts a key and takes a lock through the Go library, without pausing. It prints
+// the count, the latency and the failures of each kind of call as JSON. It reads the endpoints from
+// GAVEL_ENDPOINTS.
 package main
 
 import (

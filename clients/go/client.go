@@ -38,7 +38,8 @@ type Client struct {
 	log       *log.Logger
 
 	hasWarnedOfTTL atomic.Bool
-	// Until then, by the clock, the cluster counts as too old to open a session within an acquire.
+	// oldClusterUntil is the clock time until which the cluster counts as too old to open a session within an
+	// acquire.
 	oldClusterUntil atomic.Pointer[time.Duration]
 }
 
@@ -51,7 +52,7 @@ func New(settings Settings) (*Client, error) {
 	c := &Client{members: members, clock: settings.Clock, log: settings.Log}
 	c.sequencer = &sequencer{client: c}
 	if c.clock == nil {
-		c.clock = clockOfSleep()
+		c.clock = suspendAwareClock()
 	}
 	if c.log == nil {
 		c.log = log.Default()
@@ -79,7 +80,7 @@ func (c *Client) WithLocks(ctx context.Context, names []string, work Work, optio
 	if err != nil {
 		return err
 	}
-	return do(ctx, lock, work)
+	return runWithLock(ctx, lock, work)
 }
 
 // Acquire waits for the lock. The caller must release it; cancelling ctx only stops the wait.
@@ -89,11 +90,11 @@ func (c *Client) Acquire(ctx context.Context, name string, options ...LockOption
 
 // AcquireAll is Acquire for several locks, which are granted atomically with one fencing token.
 func (c *Client) AcquireAll(ctx context.Context, names []string, options ...LockOption) (*Lock, error) {
-	wish, err := wishOf(options)
+	config, err := newLockConfig(options)
 	if err != nil {
 		return nil, err
 	}
-	return c.acquire(ctx, names, wish)
+	return c.acquire(ctx, names, config)
 }
 
 // Lead is WithLock for leader election. The key called name holds value for the leader's term.
@@ -102,19 +103,19 @@ func (c *Client) Lead(ctx context.Context, name, value string, work Work, option
 	if err != nil {
 		return err
 	}
-	return do(ctx, lock, work)
+	return runWithLock(ctx, lock, work)
 }
 
 // AcquireLead is Acquire for leader election.
 func (c *Client) AcquireLead(ctx context.Context, name, value string, options ...LockOption) (*Lock, error) {
-	wish, err := wishOf(options)
+	config, err := newLockConfig(options)
 	if err != nil {
 		return nil, err
 	}
-	if wish.session != nil || wish.shared || wish.limit != nil {
-		return nil, misuse("an election cannot use a shared lock or an existing session")
+	if config.session != nil || config.shared || config.limit != nil {
+		return nil, badArgument("an election cannot use a shared lock or an existing session")
 	}
-	lock, err := c.acquire(ctx, []string{name}, wish)
+	lock, err := c.acquire(ctx, []string{name}, config)
 	if err != nil {
 		return nil, err
 	}
@@ -135,18 +136,18 @@ func (c *Client) AcquireLead(ctx context.Context, name, value string, options ..
 // OpenSession opens a session for ephemeral keys, or for many locks to share. The caller must close it;
 // cancelling ctx only stops the request that opens it.
 func (c *Client) OpenSession(ctx context.Context, options ...SessionOption) (*Session, error) {
-	terms := terms{ttl: defaultTTL}
+	config := sessionConfig{ttl: defaultTTL}
 	for _, option := range options {
-		option(&terms)
+		option(&config)
 	}
-	r, err := terms.request(false)
+	r, err := config.request(false)
 	if err != nil {
 		return nil, err
 	}
-	return c.open(ctx, r, terms, false, usualPatience)
+	return c.open(ctx, r, config, false, usualPatience)
 }
 
-func do(outer context.Context, lock *Lock, work Work) (err error) {
+func runWithLock(outer context.Context, lock *Lock, work Work) (err error) {
 	ctx, cancel := lock.Context(outer)
 	defer func() {
 		isCancelledByLoss := errors.Is(err, context.Canceled) && outer.Err() == nil && ctx.Err() != nil

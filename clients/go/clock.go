@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// forever can still be added to the present time.
+// forever is the longest wait. Adding it to the current time does not overflow.
 const forever = 50 * 365 * 24 * time.Hour
 
-// A stamp has the time of two clocks, because the monotonic one may stand still while the machine sleeps.
+// A stamp records two clocks, because the monotonic one may stop while the machine is suspended.
 type stamp struct {
 	awake  time.Time
 	always time.Duration
@@ -23,7 +23,7 @@ func (c *Client) since(then stamp) time.Duration {
 
 func wallClock() time.Duration { return time.Duration(time.Now().UnixNano()) }
 
-// pause ends early when wake has something, which may be nil.
+// pause sleeps for d, or until ctx is done or wake is ready. The channel may be nil.
 func pause(ctx context.Context, d time.Duration, wake <-chan struct{}) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

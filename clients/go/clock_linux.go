@@ -14,8 +14,8 @@ func sinceBoot() (time.Duration, syscall.Errno) {
 	return time.Duration(now.Nano()), errno
 }
 
-// clockOfSleep chooses once, because times of two clocks cannot be compared.
-func clockOfSleep() func() time.Duration {
+// suspendAwareClock chooses the clock once, because times from two clocks cannot be compared.
+func suspendAwareClock() func() time.Duration {
 	if _, errno := sinceBoot(); errno != 0 {
 		return wallClock
 	}

@@ -4,4 +4,4 @@ package gavel
 
 import "time"
 
-func clockOfSleep() func() time.Duration { return wallClock }
+func suspendAwareClock() func() time.Duration { return wallClock }

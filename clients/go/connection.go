@@ -15,8 +15,8 @@ import (
 	"time"
 )
 
-// A connection carries one request at a time. An http.Transport would not do: it repeats requests
-// unseen, so a release could take its own first try for a loss, and it keeps goroutines running.
+// A connection carries one request at a time. An http.Transport is unsuitable: it retries requests invisibly,
+// so a release could mistake its own first attempt for a loss, and it keeps goroutines running.
 type connection struct {
 	conn      net.Conn
 	reader    *bufio.Reader
@@ -45,7 +45,7 @@ func connect(ctx context.Context, to endpoint, files credentials, limit time.Dur
 	return &connection{conn: conn, reader: bufio.NewReader(conn), host: host}, nil
 }
 
-// close skips the farewell of TLS, which could wait for a member that reads nothing.
+// close skips the TLS shutdown alert, which could block on a member that does not read.
 func (c *connection) close() {
 	if secured, ok := c.conn.(*tls.Conn); ok {
 		secured.NetConn().Close()
@@ -54,7 +54,8 @@ func (c *connection) close() {
 	}
 }
 
-// seemsOpen is for an idle one. A request into one that the member has closed would count as maybe done.
+// seemsOpen probes an idle connection. A request on one that the member has closed would count as possibly
+// executed.
 func (c *connection) seemsOpen() bool {
 	if c.conn.SetDeadline(time.Now().Add(time.Millisecond)) != nil {
 		return false
@@ -63,8 +64,8 @@ func (c *connection) seemsOpen() bool {
 	return errors.Is(err, os.ErrDeadlineExceeded)
 }
 
-// exchange also tells whether the connection is fit for another request.
-func (c *connection) exchange(ctx context.Context, r *request, end time.Time) (_ *answer, isFit bool, _ error) {
+// exchange sends a request and reads its response. It also reports whether the connection can be reused.
+func (c *connection) exchange(ctx context.Context, r *request, end time.Time) (_ *response, isReusable bool, _ error) {
 	done, wasClosed := make(chan struct{}), make(chan bool)
 	go func() {
 		select {
@@ -79,47 +80,48 @@ func (c *connection) exchange(ctx context.Context, r *request, end time.Time) (_
 	}()
 	defer func() {
 		close(done)
-		isFit = !<-wasClosed && isFit
+		isReusable = !<-wasClosed && isReusable
 	}()
 
 	limit := time.Until(end)
 	if err := c.conn.SetDeadline(end); err != nil {
 		return nil, false, err
 	}
-	// Opaque keeps the target as it is, so the member judges a name such as a/../b.
+	// Opaque leaves the target unchanged, so the member validates a name such as a/../b.
 	sent := &http.Request{Method: r.method, URL: &url.URL{Opaque: r.target}, Host: c.host, Header: r.header}
 	if len(r.body) > 0 {
 		sent.Body, sent.ContentLength = io.NopCloser(bytes.NewReader(r.body)), int64(len(r.body))
 	}
 	r.timesSent++
 	began := time.Now()
-	// A member may refuse a body before all of it is written, so its answer is read in any case.
+	// A member may reject a body before all of it is written, so the response is read in any case.
 	isWritten := sent.Write(c.conn) == nil
-	response, err := http.ReadResponse(c.reader, sent)
+	received, err := http.ReadResponse(c.reader, sent)
 	if err != nil {
 		return nil, false, err
 	}
-	body, err := io.ReadAll(&patientReader{response.Body, c.conn, limit})
+	body, err := io.ReadAll(&idleTimeoutReader{received.Body, c.conn, limit})
 	if err != nil {
 		return nil, false, err
 	}
 	r.took = time.Since(began)
-	return &answer{response.StatusCode, response.Header, body}, isWritten && !response.Close, nil
+	return &response{received.StatusCode, received.Header, body}, isWritten && !received.Close, nil
 }
 
-// A patientReader bounds the silence within an answer, which is read to its end however slow the line is.
-type patientReader struct {
+// An idleTimeoutReader limits the time between two reads, so a response is read to its end however slow the
+// network is.
+type idleTimeoutReader struct {
 	body  io.Reader
 	conn  net.Conn
 	limit time.Duration
 }
 
-func (p *patientReader) Read(into []byte) (int, error) {
-	_ = p.conn.SetDeadline(time.Now().Add(p.limit)) // It fails only where the read does, too.
+func (p *idleTimeoutReader) Read(into []byte) (int, error) {
+	_ = p.conn.SetDeadline(time.Now().Add(p.limit)) // If this fails, the read fails too.
 	return p.body.Read(into)
 }
 
-// A pool keeps idle connections, by the number of their endpoint.
+// A pool keeps idle connections by the index of their endpoint.
 type pool struct {
 	mutex sync.Mutex
 	idle  map[int][]*connection
@@ -154,7 +156,8 @@ func (p *pool) keep(at int, c *connection) {
 	p.idle[at] = append(p.idle[at], c)
 }
 
-// drop is for a member whose connection broke: the others are likely dead too, and each would cost an attempt.
+// drop closes the idle connections to a member after one has broken. They are probably dead too, and each would
+// cost an attempt.
 func (p *pool) drop(at int) {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()

@@ -11,7 +11,7 @@ import (
 	"unicode/utf16"
 )
 
-// credentials names files. They are read at each use, so a held lock outlives their renewal.
+// credentials holds file names. The files are read at each use, so they can be rotated while a lock is held.
 type credentials struct{ tokenFile, ca, cert, certKey string }
 
 func credentialsOf(s Settings) credentials {
@@ -22,7 +22,7 @@ func credentialsOf(s Settings) credentials {
 		absolute(either(s.CA, os.Getenv("GAVEL_CA"))), absolute(s.Cert), absolute(s.CertKey)}
 }
 
-// absolute is needed because the files are read again and again, and the program may change its directory.
+// absolute resolves a path, because the files are read repeatedly and the program may change its directory.
 func absolute(path string) string {
 	if whole, err := filepath.Abs(path); err == nil && path != "" {
 		return whole
@@ -51,7 +51,8 @@ func (c credentials) tls(host string) (*tls.Config, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", c.cert, err)
 		}
-		// Config.Certificates would hold back one of another CA, and the member could not say what is wrong.
+		// Config.Certificates would withhold a certificate from another CA, and the member could not report
+		// what is wrong.
 		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			return &pair, nil
 		}
@@ -64,15 +65,15 @@ func (c credentials) token() (string, error) {
 	if err != nil {
 		return "", &Error{Code: "bad-file", Detail: err.Error(), cause: err}
 	}
-	token := strings.TrimSpace(textOf(saved))
+	token := strings.TrimSpace(decodeText(saved))
 	if strings.IndexFunc(token, func(r rune) bool { return r < ' ' || r > '~' }) >= 0 {
 		return "", failure(nil, "bad-file", "%s must contain only an access token, on one line", c.tokenFile)
 	}
 	return token, nil
 }
 
-// textOf knows byte order marks and UTF-16, because editors and shells of Windows save so.
-func textOf(saved []byte) string {
+// decodeText accepts byte order marks and UTF-16, because editors and shells on Windows write them.
+func decodeText(saved []byte) string {
 	var order binary.ByteOrder
 	switch text := string(saved); {
 	case strings.HasPrefix(text, "\xff\xfe"):

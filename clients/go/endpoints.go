@@ -13,13 +13,13 @@ type endpoint struct {
 	text    string
 	scheme  string
 	host    string
-	address string // HOST:PORT, or the path of a Unix socket.
+	address string // This is HOST:PORT, or the path of a Unix socket.
 }
 
 func endpointsOf(texts []string, hasTLS bool) ([]endpoint, error) {
 	if texts == nil {
 		if os.Getenv("GAVEL_CLUSTER") != "" {
-			return nil, misuse("client libraries do not support GAVEL_CLUSTER: pass the endpoints")
+			return nil, badArgument("client libraries do not support GAVEL_CLUSTER: pass the endpoints")
 		}
 		own := "127.0.0.1"
 		if !hasTLS && exists(ownSocket) {
@@ -39,7 +39,7 @@ func endpointsOf(texts []string, hasTLS bool) ([]endpoint, error) {
 		endpoints = append(endpoints, parsed)
 	}
 	if endpoints == nil {
-		return nil, misuse("no endpoints were given")
+		return nil, badArgument("no endpoints were given")
 	}
 	return endpoints, nil
 }
@@ -57,7 +57,7 @@ func parseEndpoint(text string, hasTLS bool) (endpoint, error) {
 	}
 	u, err := url.Parse(whole)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || strings.Trim(u.Path, "/") != "" {
-		return endpoint{}, misuse("invalid endpoint %q: expected http://HOST:PORT or unix:/PATH", text)
+		return endpoint{}, badArgument("invalid endpoint %q: expected http://HOST:PORT or unix:/PATH", text)
 	}
 	host := strings.ToLower(u.Hostname())
 	return endpoint{text, u.Scheme, host, net.JoinHostPort(host, either(u.Port(), "7400"))}, nil

@@ -21,10 +21,10 @@ var (
 
 // An Error describes any failure except that of the caller's context. Use errors.As to obtain it.
 type Error struct {
-	Code    string // The error code of the cluster or the client, such as "bad-name".
+	Code    string // Code is the error code of the cluster or the client, such as "bad-name".
 	Detail  string
-	Status  int    // The HTTP status, or 0 if no member responded.
-	Problem []byte // The JSON body of the error response.
+	Status  int    // Status is the HTTP status, or 0 if no member responded.
+	Problem []byte // Problem is the JSON body of the error response.
 
 	kind  error
 	cause error
@@ -42,12 +42,12 @@ func failure(kind error, code, format string, values ...any) *Error {
 	return &Error{Code: code, Detail: fmt.Sprintf(format, values...), kind: kind}
 }
 
-func misuse(format string, values ...any) error {
+func badArgument(format string, values ...any) error {
 	return failure(nil, "bad-argument", format, values...)
 }
 
-// partsOf gives an empty Error for nil and for errors of others, so that its fields can always be read.
-func partsOf(err error) *Error {
+// asError returns an empty Error for nil and for other types of error, so its fields can always be read.
+func asError(err error) *Error {
 	parts := &Error{}
 	errors.As(err, &parts)
 	return parts

@@ -21,38 +21,38 @@ type Entry struct {
 }
 
 // A WriteOption modifies Put, Delete or Transact. An option that does not apply to the call is an error.
-type WriteOption func(*writing)
+type WriteOption func(*writeConfig)
 
-type writing struct {
+type writeConfig struct {
 	ifRevision  *int64
 	guard       *Lock
 	session     *Session
 	contentType string
 	recursive   bool
-	hasNil      bool // Of Guard or Ephemeral, which would then do nothing.
+	hasNil      bool // Guard or Ephemeral was given nil, and would otherwise have no effect.
 }
 
 // IfRevision makes Put or Delete return ErrConflict unless the key is at that revision.
 // 0 means that the key must not exist.
-func IfRevision(revision int64) WriteOption { return func(w *writing) { w.ifRevision = &revision } }
+func IfRevision(revision int64) WriteOption { return func(w *writeConfig) { w.ifRevision = &revision } }
 
 // Guard makes a write return ErrLost unless the lock is held when the cluster applies it.
 func Guard(lock *Lock) WriteOption {
-	return func(w *writing) { w.guard, w.hasNil = lock, w.hasNil || lock == nil }
+	return func(w *writeConfig) { w.guard, w.hasNil = lock, w.hasNil || lock == nil }
 }
 
 // Ephemeral ties a key to a session: it is deleted when the session expires or is closed.
 func Ephemeral(s *Session) WriteOption {
-	return func(w *writing) { w.session, w.hasNil = s, w.hasNil || s == nil }
+	return func(w *writeConfig) { w.session, w.hasNil = s, w.hasNil || s == nil }
 }
 
 // ContentType sets the content type of the value. The default is application/octet-stream.
-func ContentType(name string) WriteOption { return func(w *writing) { w.contentType = name } }
+func ContentType(name string) WriteOption { return func(w *writeConfig) { w.contentType = name } }
 
 // Recursive makes a delete also remove all keys below the key.
-func Recursive() WriteOption { return func(w *writing) { w.recursive = true } }
+func Recursive() WriteOption { return func(w *writeConfig) { w.recursive = true } }
 
-func writingOf(options []WriteOption) (w writing) {
+func newWriteConfig(options []WriteOption) (w writeConfig) {
 	for _, option := range options {
 		option(&w)
 	}
@@ -77,9 +77,9 @@ func (c *Client) get(ctx context.Context, key, query string) (Entry, error) {
 
 // Put stores a value and returns the revision. Like every write, it is applied at most once despite retries.
 func (c *Client) Put(ctx context.Context, key string, value []byte, options ...WriteOption) (int64, error) {
-	w, r := writingOf(options), newRequest("PUT", "/v1/config/"+quote(key))
+	w, r := newWriteConfig(options), newRequest("PUT", "/v1/config/"+quote(key))
 	if w.recursive {
-		return 0, misuse("Put does not accept Recursive")
+		return 0, badArgument("Put does not accept Recursive")
 	}
 	if w.session != nil {
 		r.target += "?session=" + w.session.id
@@ -93,9 +93,9 @@ func (c *Client) Put(ctx context.Context, key string, value []byte, options ...W
 
 // Delete removes a key and reports whether it existed.
 func (c *Client) Delete(ctx context.Context, key string, options ...WriteOption) (bool, error) {
-	w, r := writingOf(options), newRequest("DELETE", "/v1/config/"+quote(key))
+	w, r := newWriteConfig(options), newRequest("DELETE", "/v1/config/"+quote(key))
 	if w.session != nil || w.contentType != "" {
-		return false, misuse("Delete does not accept Ephemeral or ContentType")
+		return false, badArgument("Delete does not accept Ephemeral or ContentType")
 	}
 	if w.recursive {
 		r.target += "?recursive=true"
@@ -134,7 +134,7 @@ func (c *Client) pages(ctx context.Context, prefix string, patience time.Duratio
 	first := "/v1/config?prefix=" + quote(prefix) + "&values=base64&limit=500"
 	for target := first; ; {
 		var p page
-		if err := c.members.ask(ctx, newRequest("GET", target), patience, usualAttempt, &p); err != nil {
+		if err := c.members.callJSON(ctx, newRequest("GET", target), patience, usualAttempt, &p); err != nil {
 			return err
 		}
 		if !take(p) || p.NextCursor == "" {
@@ -144,9 +144,9 @@ func (c *Client) pages(ctx context.Context, prefix string, patience time.Duratio
 	}
 }
 
-func (c *Client) write(ctx context.Context, r *request, w writing, into any) error {
+func (c *Client) write(ctx context.Context, r *request, w writeConfig, into any) error {
 	if w.hasNil {
-		return misuse("Guard and Ephemeral require a non-nil argument")
+		return badArgument("Guard and Ephemeral require a non-nil argument")
 	}
 	if w.ifRevision != nil && *w.ifRevision == 0 {
 		r.header.Set("If-None-Match", "*")
@@ -164,7 +164,7 @@ func (c *Client) write(ctx context.Context, r *request, w writing, into any) err
 		return got.decode(into)
 	}
 	if w.guard != nil && errors.Is(err, ErrLost) {
-		w.guard.hearOfLoss(w.guard.names[0]) // Check must not pass once the program has been told of the loss.
+		w.guard.markRevoked(w.guard.names[0]) // Check must fail once the caller knows of the loss.
 	}
 	return err
 }

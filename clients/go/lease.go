@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// These ages of the lease count from when the last confirmed keep-alive was sent.
+// The following ages of the lease are measured from when the last confirmed keep-alive was sent.
 func (s *Session) dueAt() time.Duration      { return s.ttl / 3 }
 func (s *Session) jeopardyAt() time.Duration { return s.ttl / 2 }
 func (s *Session) lostAt() time.Duration     { return s.ttl * 3 / 4 }
@@ -14,7 +14,7 @@ func (s *Session) exitAt() time.Duration     { return s.ttl * 9 / 10 }
 
 func (s *Session) attemptLimit() time.Duration { return shorter(s.ttl/6, usualAttempt) }
 
-// age needs the mutex.
+// age returns the age of the lease. The caller must hold the mutex.
 func (s *Session) age() time.Duration { return s.client.since(s.confirmed) }
 
 func (s *Session) timeUntil(age time.Duration) time.Duration {
@@ -23,8 +23,9 @@ func (s *Session) timeUntil(age time.Duration) time.Duration {
 	return age - s.age()
 }
 
-// judge needs the mutex. Whoever reads or renews the lease calls it first, so a loss that nobody saw counts.
-func (s *Session) judge() (age time.Duration) {
+// checkExpiry marks the locks as lost if the lease is too old. It runs before every read or renewal of the
+// lease, so an unobserved loss still counts. The caller must hold the mutex.
+func (s *Session) checkExpiry() (age time.Duration) {
 	if age = s.age(); age >= s.lostAt() {
 		for _, each := range s.claims {
 			if each.lock != nil {
@@ -35,15 +36,15 @@ func (s *Session) judge() (age time.Duration) {
 	return age
 }
 
-// keepAlive goes on after a loss, so nobody gets in early while the work still runs.
+// keepAlive continues after a loss, so that no other client gets the lock while the work still runs.
 func (s *Session) keepAlive(ctx context.Context) {
-	own := s.client.members.apart()
+	own := s.client.members.clone()
 	defer own.idle.close()
 	for ctx.Err() == nil && !s.isOver() {
 		if left := s.timeUntil(s.dueAt()); left > 0 {
-			// A timer does not count the time that the machine sleeps.
+			// A timer does not advance while the machine is suspended.
 			pause(ctx, shorter(left, time.Second), nil)
-		} else if err := s.renew(ctx, own); partsOf(err).Code == "session-not-found" {
+		} else if err := s.renew(ctx, own); asError(err).Code == "session-not-found" {
 			s.end("the session expired or was closed, or an administrator requested the lock")
 		} else if err != nil {
 			pause(ctx, shorter(s.ttl/60, time.Second/2), nil)
@@ -66,39 +67,40 @@ func (s *Session) renew(ctx context.Context, own *members) error {
 	if err != nil {
 		return err
 	}
-	var told renewal
-	if err := got.decode(&told); err != nil {
+	var renewed renewal
+	if err := got.decode(&renewed); err != nil {
 		return err
 	}
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	s.judge()
-	if told.Held != nil {
-		s.compare(ctx, told)
+	s.checkExpiry()
+	if renewed.Held != nil {
+		s.reconcile(ctx, renewed)
 	}
 	s.confirmed = sent
 	s.roundTrip.Store(int64(s.age()))
-	s.tellChange()
+	s.notifyChange()
 	return nil
 }
 
-// compare needs the mutex. It holds what the cluster says of the session's locks against what is believed here.
-func (s *Session) compare(ctx context.Context, told renewal) {
+// reconcile compares the locks that the cluster reports for the session with the local state. The caller must
+// hold the mutex.
+func (s *Session) reconcile(ctx context.Context, renewed renewal) {
 	held, strays := map[string]int64{}, map[string]int64{}
-	for _, each := range told.Held {
+	for _, each := range renewed.Held {
 		held[each.Name] = each.Token
-		// A request that was given up may yet have been executed. A late answer may tell of an earlier hold.
-		if s.claims[each.Name] == nil && !s.isOfOneLock && each.Token >= s.released[each.Name] {
+		// An abandoned request may have been executed, and a late response may report an earlier hold.
+		if s.claims[each.Name] == nil && !s.isSingleLock && each.Token >= s.released[each.Name] {
 			strays[each.Name], s.released[each.Name] = each.Token, each.Token
 		}
 	}
-	isWhole := len(held) == told.HeldCount
+	isWhole := len(held) == renewed.HeldCount
 	for name, each := range s.claims {
 		if each.lock == nil {
 			if held[name] != 0 {
-				each.askAgain() // The member at which it waits may be frozen.
+				each.retry() // The member at which it waits may have stalled.
 			}
-		} else if isWhole && told.Revision >= each.lock.token && held[name] != each.lock.token {
+		} else if isWhole && renewed.Revision >= each.lock.token && held[name] != each.lock.token {
 			each.lock.lose(name+" was revoked", s.age())
 		}
 	}
@@ -111,11 +113,11 @@ func (s *Session) compare(ctx context.Context, told renewal) {
 	}
 }
 
-// watch does nothing that can block, so a name server or a log that hangs delays no loss.
+// watch detects the expiry of the lease. It never blocks, so a hanging DNS server or logger cannot delay that.
 func (s *Session) watch(ctx context.Context) {
 	for wasInJeopardy := false; ctx.Err() == nil; {
 		s.mutex.Lock()
-		age, changed := s.judge(), s.changed
+		age, changed := s.checkExpiry(), s.changed
 		if age >= s.jeopardyAt() && !wasInJeopardy && s.hasLock() && !s.isOver() {
 			go s.client.log.Printf("gavel: session %s may expire: keep-alives are not being confirmed", s.id)
 		}
@@ -131,7 +133,7 @@ func (s *Session) watch(ctx context.Context) {
 	}
 }
 
-// hasLock needs the mutex.
+// hasLock reports whether any claim was granted. The caller must hold the mutex.
 func (s *Session) hasLock() bool {
 	for _, each := range s.claims {
 		if each.lock != nil {

@@ -23,19 +23,19 @@ type Lock struct {
 	lost        chan struct{}
 	releasing   sync.Once
 
-	// The session's mutex guards these.
-	why        string // Why it is lost.
+	// The session's mutex guards these fields.
+	why        string // This says why the lock was lost.
 	isReleased bool
 	timers     []*time.Timer
 	contexts   map[context.Context]func(cause error)
 }
 
-// newLock needs the session's mutex.
-func newLock(s *Session, names []string, token int64, w wish) *Lock {
+// newLock creates a held lock. The caller must hold the session's mutex.
+func newLock(s *Session, names []string, token int64, w lockConfig) *Lock {
 	l := &Lock{names: names, token: token, session: s, exitsOnLoss: w.exitsOnLoss,
 		endsAt: time.Now().Add(w.holdAtMost), lost: make(chan struct{}), contexts: map[context.Context]func(error){}}
 	if w.holdAtMost < forever {
-		l.unlessReleased(w.holdAtMost, l.judge)
+		l.unlessReleased(w.holdAtMost, l.checkExpiry)
 	}
 	return l
 }
@@ -56,7 +56,7 @@ func (l *Lock) Lost() <-chan struct{} { return l.lost }
 func (l *Lock) Check() error {
 	l.session.mutex.Lock()
 	defer l.session.mutex.Unlock()
-	if l.judge(); l.why != "" || l.isReleased {
+	if l.checkExpiry(); l.why != "" || l.isReleased {
 		return l.loss()
 	}
 	return nil
@@ -67,7 +67,7 @@ func (l *Lock) Check() error {
 func (l *Lock) Err() error {
 	l.session.mutex.Lock()
 	defer l.session.mutex.Unlock()
-	if l.judge(); l.why != "" {
+	if l.checkExpiry(); l.why != "" {
 		return l.loss()
 	}
 	return nil
@@ -83,7 +83,7 @@ func (l *Lock) Confirm(ctx context.Context) error {
 		r := newRequest("GET", fmt.Sprintf("/v1/locks/%s?token=%d&session=%s", quote(name), l.token, s.id))
 		_, err := s.client.members.call(ctx, r, s.timeUntil(s.lostAt()), s.attemptLimit())
 		if errors.Is(err, ErrLost) {
-			l.hearOfLoss(name)
+			l.markRevoked(name)
 		} else if err != nil && l.Check() == nil {
 			return err
 		}
@@ -98,7 +98,7 @@ func (l *Lock) Context(parent context.Context) (context.Context, context.CancelF
 	l.session.mutex.Lock()
 	defer l.session.mutex.Unlock()
 	l.contexts[ctx] = cancel
-	if l.judge(); l.why != "" {
+	if l.checkExpiry(); l.why != "" {
 		cancel(ErrLost)
 	} else if l.isReleased {
 		cancel(nil)
@@ -117,7 +117,7 @@ func (l *Lock) Release() error {
 	l.releasing.Do(func() {
 		s := l.session
 		s.mutex.Lock()
-		l.judge()
+		l.checkExpiry()
 		l.isReleased = true
 		for _, timer := range l.timers {
 			timer.Stop()
@@ -126,13 +126,13 @@ func (l *Lock) Release() error {
 		s.mutex.Unlock()
 
 		var wasHeld bool
-		// The end of a session tells only whether it had any lock left.
-		if s.isOfOneLock && len(l.names) == 1 {
+		// Closing a session reports only whether it still held any lock.
+		if s.isSingleLock && len(l.names) == 1 {
 			wasHeld = s.Close() == nil
 		} else {
 			wasHeld = s.release(l.names, l.token)
 			s.forget(l.names)
-			if s.isOfOneLock {
+			if s.isSingleLock {
 				s.Close()
 			}
 		}
@@ -151,25 +151,25 @@ func (l *Lock) Guard() string {
 	return fmt.Sprintf("%s;token=%d;session=%s", quote(l.names[0]), l.token, l.session.id)
 }
 
-func (l *Lock) hearOfLoss(name string) {
+func (l *Lock) markRevoked(name string) {
 	l.session.mutex.Lock()
 	defer l.session.mutex.Unlock()
 	l.lose(name+" was revoked", l.session.age())
 }
 
-// The methods from here on need the session's mutex.
+// The caller of the following methods must hold the session's mutex.
 
-func (l *Lock) judge() {
+func (l *Lock) checkExpiry() {
 	if l.isReleased {
 		return
 	}
-	if age := l.session.judge(); time.Until(l.endsAt) <= 0 {
+	if age := l.session.checkExpiry(); time.Until(l.endsAt) <= 0 {
 		l.lose("the lock was held for longer than HoldAtMost", age)
-		l.session.stopKeeping() // It lapses, though a program that hangs never releases it.
+		l.session.stopKeepAlive() // The session must expire even if the program hangs.
 	}
 }
 
-// lose takes the age of the lease, which says how long the work has left to stop.
+// lose marks the lock as lost. The age of the lease determines how long the work has to stop.
 func (l *Lock) lose(why string, age time.Duration) {
 	if l.why != "" || l.isReleased {
 		return

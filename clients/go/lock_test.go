@@ -67,12 +67,12 @@ func TestAPanicReleasesAndLeavesNoGoroutine(t *testing.T) {
 }
 
 func TestAReleaseTellsItsOwnFirstTryFromALoss(t *testing.T) {
-	gone := says(404, `{"code":"session-not-found"}`)
-	for want, answers := range map[error][]http.HandlerFunc{nil: {breaksOff, gone}, ErrLost: {gone}} {
+	gone := responds(404, `{"code":"session-not-found"}`)
+	for want, responses := range map[error][]http.HandlerFunc{nil: {aborts, gone}, ErrLost: {gone}} {
 		m := newMock(t)
-		m.on(closing, answers...)
+		m.on(closing, responses...)
 		err := m.WithLock(background, "deploy", func(context.Context, *Lock) error { return nil })
-		if !errors.Is(err, want) || m.times(closing) != len(answers) {
+		if !errors.Is(err, want) || m.times(closing) != len(responses) {
 			t.Errorf("got %v after %d tries, want %v", err, m.times(closing), want)
 		}
 	}
@@ -80,7 +80,7 @@ func TestAReleaseTellsItsOwnFirstTryFromALoss(t *testing.T) {
 
 func TestADeadlineOfTheContextNamesTheHolder(t *testing.T) {
 	m := newMock(t)
-	m.on(granting, says(409, `{"code":"lock-held","holders":[{"session":"s9"}]}`))
+	m.on(granting, responds(409, `{"code":"lock-held","holders":[{"session":"s9"}]}`))
 	ctx, cancel := context.WithTimeout(background, time.Second)
 	defer cancel()
 	_, err := m.Acquire(ctx, "deploy")
@@ -91,21 +91,21 @@ func TestADeadlineOfTheContextNamesTheHolder(t *testing.T) {
 }
 
 func TestADeadlineOfTheContextIsNoTimeoutUnlessTheLockIsHeld(t *testing.T) {
-	held, full := says(409, `{"code":"lock-held"}`), says(429, `{"code":"limit-reached"}`)
+	held, full := responds(409, `{"code":"lock-held"}`), responds(429, `{"code":"limit-reached"}`)
 	for _, each := range []struct {
-		code    string
-		answers []http.HandlerFunc
+		code      string
+		responses []http.HandlerFunc
 	}{
 		{"limit-reached", []http.HandlerFunc{full}},
 		{"limit-reached", []http.HandlerFunc{held, full}},
-		{"unreachable", []http.HandlerFunc{held, breaksOff}},
+		{"unreachable", []http.HandlerFunc{held, aborts}},
 	} {
 		m := newMock(t)
-		m.on(granting, each.answers...)
+		m.on(granting, each.responses...)
 		ctx, cancel := context.WithTimeout(background, time.Second)
 		_, err := m.Acquire(ctx, "deploy")
 		cancel()
-		if !errors.Is(err, ErrUnavailable) || !errors.Is(err, context.DeadlineExceeded) || partsOf(err).Code != each.code {
+		if !errors.Is(err, ErrUnavailable) || !errors.Is(err, context.DeadlineExceeded) || asError(err).Code != each.code {
 			t.Errorf("got %v, want %s", err, each.code)
 		}
 	}
@@ -113,7 +113,7 @@ func TestADeadlineOfTheContextIsNoTimeoutUnlessTheLockIsHeld(t *testing.T) {
 
 func TestARefusedGuardLosesTheLock(t *testing.T) {
 	m := newMock(t)
-	m.on("PUT /v1/config/k", says(409, `{"code":"stale-token"}`))
+	m.on("PUT /v1/config/k", responds(409, `{"code":"stale-token"}`))
 	err := m.WithLock(background, "deploy", func(ctx context.Context, lock *Lock) error {
 		if _, err := m.Put(ctx, "k", nil, Guard(lock)); !errors.Is(err, ErrLost) || ctx.Err() == nil {
 			t.Error(err, ctx.Err())
@@ -133,10 +133,10 @@ func TestAStrayHoldThatIsReleasedWhileItIsGrantedAgainIsNotHandedOut(t *testing.
 	}
 	defer s.Close()
 	m.on("POST /v1/sessions/s1/keepalive",
-		says(200, `{"held":[{"name":"deploy","token":7}],"held_count":1,"revision":7}`), says(200, `{}`))
+		responds(200, `{"held":[{"name":"deploy","token":7}],"held_count":1,"revision":7}`), responds(200, `{}`))
 	m.on(releasing, func(w http.ResponseWriter, r *http.Request) {
 		await(t, "the acquire has come", func() bool { return m.times(granting) > 0 })
-		says(200, `{}`)(w, r)
+		responds(200, `{}`)(w, r)
 	})
 	m.on(granting, func(w http.ResponseWriter, r *http.Request) {
 		await(t, "the release has ended", func() bool {
@@ -144,8 +144,8 @@ func TestAStrayHoldThatIsReleasedWhileItIsGrantedAgainIsNotHandedOut(t *testing.
 			defer s.mutex.Unlock()
 			return len(s.released) == 0
 		})
-		says(200, `{"token":7}`)(w, r)
-	}, says(201, `{"token":9}`))
+		responds(200, `{"token":7}`)(w, r)
+	}, responds(201, `{"token":9}`))
 	m.slept.Add(int64(defaultTTL / 3))
 	await(t, "the release has come", func() bool { return m.times(releasing) > 0 })
 	if lock, err := m.Acquire(background, "deploy", InSession(s)); err != nil || lock.Token() != 9 {

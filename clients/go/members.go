@@ -10,18 +10,20 @@ import (
 const (
 	usualPatience = 15 * time.Second
 	usualAttempt  = 5 * time.Second
-	longestWait   = 25 * time.Second // Proxies cut a silent request after 30 to 60 s.
+	longestWait   = 25 * time.Second // Proxies close an idle request after 30 to 60 s.
 	firstPause    = 50 * time.Millisecond
 	longestPause  = time.Second
 )
 
-// members is the cluster as one server: any member answers anything, so the next is asked when one does not.
+// members presents the cluster as one server. Any member can serve any request, so a failed request is retried
+// at the next one.
 type members struct {
 	endpoints []endpoint
 	files     credentials
-	present   atomic.Int32
-	revision  atomic.Int64 // The highest Gavel-Revision received. A race may leave it lower, which is safe.
-	idle      pool
+	current   atomic.Int32
+	// This is the highest Gavel-Revision received. A race may leave it lower, which is safe.
+	revision atomic.Int64
+	idle     pool
 }
 
 func newMembers(settings Settings) (*members, error) {
@@ -32,27 +34,28 @@ func newMembers(settings Settings) (*members, error) {
 	}
 	for _, each := range endpoints {
 		if files.tokenFile != "" && !each.isPrivate() {
-			return nil, misuse("an access token requires an https://, unix: or loopback endpoint")
+			return nil, badArgument("an access token requires an https://, unix: or loopback endpoint")
 		}
 	}
 	return &members{endpoints: endpoints, files: files}, nil
 }
 
-// apart gives the same members, with connections of their own. No other request moves them on to a
-// member that they have just left.
-func (m *members) apart() *members {
+// clone returns the same members with separate connections. Other requests then cannot move the copy back to a
+// member that it has just left.
+func (m *members) clone() *members {
 	own := &members{endpoints: m.endpoints, files: m.files}
-	own.present.Store(m.present.Load())
+	own.current.Store(m.current.Load())
 	return own
 }
 
-// shareOf gives the part of the patience that leaves each member an attempt.
+// shareOf divides the patience so that each member gets one attempt.
 func (m *members) shareOf(patience time.Duration) time.Duration {
 	return patience / time.Duration(len(m.endpoints))
 }
 
-// call repeats what may pass, until the patience is used up. The limit is that of one attempt.
-func (m *members) call(ctx context.Context, r *request, patience, limit time.Duration) (*answer, error) {
+// call retries after transient errors. The patience limits the whole call, and the limit applies to each
+// attempt.
+func (m *members) call(ctx context.Context, r *request, patience, limit time.Duration) (*response, error) {
 	end := time.Now().Add(patience)
 	for rest := firstPause; ; rest = shorter(2*rest, longestPause) {
 		for range m.endpoints {
@@ -60,8 +63,8 @@ func (m *members) call(ctx context.Context, r *request, patience, limit time.Dur
 			if !errors.Is(err, ErrUnavailable) {
 				return got, err
 			}
-			// A member's word says more than a closed port.
-			if partsOf(err).Status != 0 || partsOf(r.failure).Status == 0 {
+			// An error from a member is more informative than a connection failure.
+			if asError(err).Status != 0 || asError(r.failure).Status == 0 {
 				r.failure = err
 			}
 			if time.Until(end) <= 0 {
@@ -74,8 +77,8 @@ func (m *members) call(ctx context.Context, r *request, patience, limit time.Dur
 	}
 }
 
-// ask is call for an answer in JSON.
-func (m *members) ask(ctx context.Context, r *request, patience, limit time.Duration, into any) error {
+// callJSON is like call, but decodes the response as JSON.
+func (m *members) callJSON(ctx context.Context, r *request, patience, limit time.Duration, into any) error {
 	got, err := m.call(ctx, r, patience, limit)
 	if err != nil {
 		return err
@@ -83,8 +86,8 @@ func (m *members) ask(ctx context.Context, r *request, patience, limit time.Dura
 	return got.decode(into)
 }
 
-// attempt asks one member. The next attempt goes to another if this one gives ErrUnavailable.
-func (m *members) attempt(ctx context.Context, r *request, limit time.Duration) (*answer, error) {
+// attempt sends the request to one member. After ErrUnavailable, the next attempt goes to another.
+func (m *members) attempt(ctx context.Context, r *request, limit time.Duration) (*response, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -95,7 +98,7 @@ func (m *members) attempt(ctx context.Context, r *request, limit time.Duration) 
 		}
 		r.header.Set("Authorization", "Bearer "+token)
 	}
-	at := int(m.present.Load())
+	at := int(m.current.Load())
 	got, err := m.exchange(ctx, at, r, limit)
 	switch {
 	case err == nil:
@@ -106,33 +109,35 @@ func (m *members) attempt(ctx context.Context, r *request, limit time.Duration) 
 			r.rejections++
 		}
 		err = got.refusal(m.endpoints[at])
-	case partsOf(err).Code == "bad-file":
+	case asError(err).Code == "bad-file":
 		return nil, err
 	case ctx.Err() != nil:
-		// A frozen member would else get every request of a caller whose deadlines are short.
-		// An acquire is taken back at its own member, because through another that could come first.
+		// A stalled member would otherwise get every request of a caller with short deadlines. An acquire is
+		// the exception: a withdrawal through another member could overtake it.
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) && r.interrupt == nil {
-			m.pass(at)
+			m.advance(at)
 		}
 		return nil, ctx.Err()
 	default:
 		m.idle.drop(at)
 		err = failure(ErrUnavailable, "unreachable", "%s: %v", m.endpoints[at].text, err)
 	}
-	// One that is cut off tells a watch of nothing.
+	// A member without a leader sends no watch events.
 	if errors.Is(err, ErrUnavailable) || got.header.Get("Gavel-Leader") == "none" {
-		m.pass(at)
+		m.advance(at)
 	}
 	return got, err
 }
 
-// pass goes on to the next member, unless another request has left this one already.
-func (m *members) pass(at int) { m.present.CompareAndSwap(int32(at), int32((at+1)%len(m.endpoints))) }
+// advance moves to the next member, unless another request has already done so.
+func (m *members) advance(at int) {
+	m.current.CompareAndSwap(int32(at), int32((at+1)%len(m.endpoints)))
+}
 
-func (m *members) exchange(ctx context.Context, at int, r *request, limit time.Duration) (_ *answer, err error) {
+func (m *members) exchange(ctx context.Context, at int, r *request, limit time.Duration) (_ *response, err error) {
 	end := time.Now().Add(limit)
 	c := m.idle.take(at)
-	// The look costs a millisecond, which a connection in constant use is spared.
+	// The probe takes a millisecond, so a connection in constant use skips it.
 	if c != nil && r.method == "DELETE" && time.Since(c.idleSince) > 10*time.Millisecond && !c.seemsOpen() {
 		c.close()
 		c = nil
@@ -142,8 +147,8 @@ func (m *members) exchange(ctx context.Context, at int, r *request, limit time.D
 			return nil, err
 		}
 	}
-	got, isFit, err := c.exchange(ctx, r, end)
-	if isFit {
+	got, isReusable, err := c.exchange(ctx, r, end)
+	if isReusable {
 		m.idle.keep(at, c)
 	} else {
 		c.close()

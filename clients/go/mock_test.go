@@ -11,14 +11,14 @@ import (
 	"time"
 )
 
-// A mock is a member that grants every lock. Real members are for tests/e2e/clients.
+// A mock is a member that grants every lock. The tests in tests/e2e/clients use real members.
 type mock struct {
 	*Client
 	slept atomic.Int64
 
 	mutex    sync.Mutex
-	handlers map[string]http.HandlerFunc // By method and path.
-	asked    map[string]int
+	handlers map[string]http.HandlerFunc // The key is the method and the path.
+	counts   map[string]int
 }
 
 const (
@@ -27,25 +27,25 @@ const (
 	releasing = "DELETE /v1/locks/deploy"
 )
 
-func says(status int, body string) http.HandlerFunc {
+func responds(status int, body string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(status)
 		io.WriteString(w, body)
 	}
 }
 
-func breaksOff(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }
+func aborts(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }
 
 func newMock(t *testing.T) *mock {
 	for _, name := range []string{"GAVEL_TOKEN_FILE", "GAVEL_CA", "GAVEL_CERT"} {
 		t.Setenv(name, "")
 	}
-	m := &mock{asked: map[string]int{}, handlers: map[string]http.HandlerFunc{
-		"POST /v1/sessions":              says(201, `{"id":"s1"}`),
-		"POST /v1/sessions/s1/keepalive": says(200, `{}`),
-		granting:                         says(201, `{"token":7,"session":"s1"}`),
-		releasing:                        says(200, `{}`),
-		closing:                          says(204, ""),
+	m := &mock{counts: map[string]int{}, handlers: map[string]http.HandlerFunc{
+		"POST /v1/sessions":              responds(201, `{"id":"s1"}`),
+		"POST /v1/sessions/s1/keepalive": responds(200, `{}`),
+		granting:                         responds(201, `{"token":7,"session":"s1"}`),
+		releasing:                        responds(200, `{}`),
+		closing:                          responds(204, ""),
 	}}
 	server := httptest.NewServer(m)
 	t.Cleanup(server.Close)
@@ -62,18 +62,18 @@ func newMock(t *testing.T) *mock {
 func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	route := r.Method + " " + r.URL.Path
 	m.mutex.Lock()
-	m.asked[route]++
+	m.counts[route]++
 	handler := m.handlers[route]
 	m.mutex.Unlock()
 	if handler == nil {
-		handler = says(404, `{"code":"not-found"}`)
+		handler = responds(404, `{"code":"not-found"}`)
 	}
 	io.Copy(io.Discard, r.Body)
 	w.Header().Set("Gavel-Revision", "7")
 	handler(w, r)
 }
 
-// on lets the handlers answer in turn, and the last one from then on.
+// on installs handlers that respond in order. The last one serves all further requests.
 func (m *mock) on(route string, handlers ...http.HandlerFunc) {
 	var turn atomic.Int32
 	m.mutex.Lock()
@@ -90,7 +90,7 @@ func (m *mock) on(route string, handlers ...http.HandlerFunc) {
 func (m *mock) times(route string) int {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
-	return m.asked[route]
+	return m.counts[route]
 }
 
 func (m *mock) sleepThroughTheLease() { m.slept.Add(int64(defaultTTL)) }

@@ -9,8 +9,8 @@ import (
 
 func TestRangeTakesWatchAndEntriesAndMayBreak(t *testing.T) {
 	m := newMock(t)
-	m.on("GET /v1/config", says(200, `{"revision":7,"items":[{"key":"a","value":"/w=="},{"key":"b","value":""}]}`))
-	m.on("GET /v1/watch", says(200, `{"position":"9.ab","events":[{"event":"delete","revision":8,"key":"a"},
+	m.on("GET /v1/config", responds(200, `{"revision":7,"items":[{"key":"a","value":"/w=="},{"key":"b","value":""}]}`))
+	m.on("GET /v1/watch", responds(200, `{"position":"9.ab","events":[{"event":"delete","revision":8,"key":"a"},
 		{"event":"delete","revision":8,"key":"b"},{"event":"put","revision":9,"key":"c","value":""}]}`))
 	var seen []string
 	for update, err := range m.Watch(background, "", "") {

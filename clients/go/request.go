@@ -17,14 +17,14 @@ type request struct {
 	method, target string
 	body           []byte
 	header         http.Header
-	interrupt      <-chan struct{} // It ends the attempt under way, as a broken connection would.
+	interrupt      <-chan struct{} // This aborts the current attempt, as a broken connection would.
 	timesSent      int
-	rejections     int           // The attempts that certainly were not executed.
-	failure        error         // Of the attempts so far, in case the context ends the call.
-	took           time.Duration // The attempt that was answered.
+	rejections     int           // This many attempts certainly were not executed.
+	failure        error         // This is the best error so far, in case the context ends the call.
+	took           time.Duration // This is the duration of the attempt that got a response.
 }
 
-type answer struct {
+type response struct {
 	status int
 	header http.Header
 	body   []byte
@@ -37,7 +37,7 @@ func newRequest(method, target string) *request {
 func withJSON(method, target string, document object) (*request, error) {
 	body, err := json.Marshal(document)
 	if err != nil {
-		return nil, misuse("%v", err)
+		return nil, badArgument("%v", err)
 	}
 	r := newRequest(method, target)
 	r.body = body
@@ -47,10 +47,10 @@ func withJSON(method, target string, document object) (*request, error) {
 
 var unescaping = strings.NewReplacer("+", "%20", "%2F", "/")
 
-// quote makes a name fit for a path, a query and the field Gavel-Lock alike.
+// quote escapes a name for a path, a query or the Gavel-Lock header.
 func quote(name string) string { return unescaping.Replace(url.QueryEscape(name)) }
 
-// checkNames is for names that travel in JSON, whose encoder would turn bad UTF-8 into another name.
+// checkNames validates names that are sent in JSON, whose encoder would turn invalid UTF-8 into another name.
 func checkNames(names ...any) error {
 	for _, each := range names {
 		if name, _ := each.(string); !utf8.ValidString(name) {
@@ -60,18 +60,19 @@ func checkNames(names ...any) error {
 	return nil
 }
 
-// revision is 0 if the response has none.
-func (a *answer) revision() int64 {
+// revision returns the Gavel-Revision header, or 0 if there is none.
+func (a *response) revision() int64 {
 	revision, _ := strconv.ParseInt(a.header.Get("Gavel-Revision"), 10, 64)
 	return revision
 }
 
-// isRejection reports whether the request certainly was not executed. Of the 5xx, only a member's own 503 says so.
-func (a *answer) isRejection() bool {
+// isRejection reports whether the request certainly was not executed. Among the 5xx statuses, only a member's
+// own 503 guarantees that.
+func (a *response) isRejection() bool {
 	return a.status/100 == 4 || (a.status == 503 && a.header.Get("Gavel-Revision") != "")
 }
 
-func (a *answer) decode(into any) error {
+func (a *response) decode(into any) error {
 	if err := json.Unmarshal(a.body, into); err != nil {
 		return failure(nil, "bad-answer", "%v", err)
 	}
@@ -82,9 +83,9 @@ var kindsOfCodes = map[string]error{
 	"precondition-failed": ErrConflict, "stale-token": ErrLost, "key-not-found": ErrNotFound,
 }
 
-func (a *answer) refusal(from endpoint) error {
+func (a *response) refusal(from endpoint) error {
 	code := fmt.Sprintf("http-%d", a.status)
-	// Another server's 404 must not pass for a missing key, nor its 200 for a keep-alive.
+	// Another server's 404 must not be mistaken for a missing key, nor its 200 for a keep-alive.
 	if a.header.Get("Gavel-Revision") == "" {
 		return failure(ErrUnavailable, code, "%s responded, but is not a Gavel member", from.text)
 	}
@@ -92,7 +93,7 @@ func (a *answer) refusal(from endpoint) error {
 		return nil
 	}
 	var problem struct{ Code, Detail string }
-	_ = a.decode(&problem) // The status alone has to do where the body is no problem.
+	_ = a.decode(&problem) // If the body is not a problem document, the status suffices.
 	kind := kindsOfCodes[problem.Code]
 	switch a.status {
 	case 408, 429, 502, 503, 504:

@@ -10,10 +10,10 @@ import (
 	"time"
 )
 
-// undoAttempt is the limit of one attempt to learn the outcome of an abandoned write. There is time for two.
+// undoAttempt limits one attempt to learn the outcome of an abandoned write. There is time for two.
 const undoAttempt = 1500 * time.Millisecond
 
-// The zero clientID gets its name when it is first used.
+// A clientID numbers a sequence of writes. The zero value gets its name when it is first used.
 type clientID struct {
 	name     string
 	sequence uint64
@@ -37,20 +37,20 @@ func (id *clientID) nextKey(revision int64) (string, error) {
 // replace discards an id that a clone of this process may be using.
 func (id *clientID) replace() { *id = clientID{} }
 
-// A sequencer sends each write under a client id that has no other write open.
+// A sequencer sends each write under a client id that has no other write in flight.
 type sequencer struct {
 	client *Client
 	mutex  sync.Mutex
 	idle   []*clientID
 }
 
-// write is members.call, but the cluster executes the request at most once. If the call fails, an attempt
-// may have been executed and undo is not nil, the request is repeated and undo gets its response.
-func (s *sequencer) write(ctx context.Context, r *request, patience, limit time.Duration, undo func(*answer)) (*answer, error) {
+// write is like members.call, but the cluster executes the request at most once. If the call fails after an
+// attempt that may have been executed, and undo is not nil, the request is retried and undo gets its response.
+func (s *sequencer) write(ctx context.Context, r *request, patience, limit time.Duration, undo func(*response)) (*response, error) {
 	id := s.borrow()
 	defer s.giveBack(id)
 	got, err := s.send(ctx, id, r, time.Now().Add(patience), limit)
-	isFinal := err == nil || (partsOf(err).Status != 0 && !errors.Is(err, ErrUnavailable))
+	isFinal := err == nil || (asError(err).Status != 0 && !errors.Is(err, ErrUnavailable))
 	if undo != nil && r.timesSent > r.rejections && !isFinal {
 		if late, err := s.client.members.call(context.Background(), r, 2*undoAttempt, undoAttempt); err == nil {
 			undo(late)
@@ -59,7 +59,7 @@ func (s *sequencer) write(ctx context.Context, r *request, patience, limit time.
 	return got, err
 }
 
-func (s *sequencer) send(ctx context.Context, id *clientID, r *request, end time.Time, limit time.Duration) (*answer, error) {
+func (s *sequencer) send(ctx context.Context, id *clientID, r *request, end time.Time, limit time.Duration) (*response, error) {
 	members := s.client.members
 	for revision := members.revision.Load(); ; {
 		key, err := id.nextKey(revision)
@@ -69,7 +69,7 @@ func (s *sequencer) send(ctx context.Context, id *clientID, r *request, end time
 		r.header.Set("Idempotency-Key", key)
 		began := s.client.now()
 		got, err := members.call(ctx, r, time.Until(end), limit)
-		rejection := *partsOf(err)
+		rejection := *asError(err)
 		if rejection.Code != "idempotency-key-expired" && rejection.Code != "idempotency-key-reused" {
 			return got, err
 		}

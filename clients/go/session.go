@@ -10,39 +10,39 @@ import (
 )
 
 const (
-	defaultTTL   = 15 * time.Second
-	tidyPatience = 2 * time.Second
+	defaultTTL      = 15 * time.Second
+	cleanupPatience = 2 * time.Second
 )
 
 // A Session owns locks and ephemeral keys. The client sends keep-alives for it until Close.
 type Session struct {
-	client      *Client
-	id          string
-	ttl         time.Duration
-	isOfOneLock bool
-	over        chan struct{}
+	client       *Client
+	id           string
+	ttl          time.Duration
+	isSingleLock bool
+	over         chan struct{}
 
-	stopKeeping  context.CancelFunc
-	stopWatching context.CancelFunc
-	running      sync.WaitGroup
-	closing      sync.Once
-	closeError   error
-	roundTrip    atomic.Int64 // Of its opening, and then of the last keep-alive.
+	stopKeepAlive context.CancelFunc
+	stopWatching  context.CancelFunc
+	running       sync.WaitGroup
+	closing       sync.Once
+	closeError    error
+	roundTrip     atomic.Int64 // This is measured when the session is opened, and at each keep-alive.
 
-	mutex     sync.Mutex // It guards what follows, and the state of the session's locks.
-	confirmed stamp      // When the last confirmed keep-alive was sent.
+	mutex     sync.Mutex // This guards the fields below, and the state of the session's locks.
+	confirmed stamp      // The last confirmed keep-alive was sent at this time.
 	changed   chan struct{}
 	claims    map[string]*claim
-	released  map[string]int64 // Tokens whose release may still be on its way.
+	released  map[string]int64 // The release of these tokens may still be in flight.
 }
 
-// A claim is an acquire under way, and then its lock.
+// A claim represents an acquire in progress, and later its lock.
 type claim struct {
 	lock      *Lock
 	interrupt chan struct{}
-	// doomed has the tokens that were being released when the acquire began. The session's own list
-	// would not do: a release may end between the grant and the look at that list.
-	doomed map[string]int64
+	// pendingReleases has the tokens that were being released when the acquire began. The session's own map is
+	// not enough, because a release may finish between the grant and the check.
+	pendingReleases map[string]int64
 }
 
 func sessionName() string {
@@ -50,24 +50,24 @@ func sessionName() string {
 	return fmt.Sprintf("%.200s:%d", host, os.Getpid())
 }
 
-func (t terms) validate() error {
+func (t sessionConfig) validate() error {
 	if t.ttl <= 0 {
-		return misuse("a TTL of %v is too short", t.ttl)
+		return badArgument("a TTL of %v is too short", t.ttl)
 	}
 	return nil
 }
 
-// request builds the request that opens a session on these terms.
-func (t terms) request(isOfOneLock bool) (*request, error) {
+// request builds the request that opens a session with this configuration.
+func (t sessionConfig) request(isSingleLock bool) (*request, error) {
 	if err := t.validate(); err != nil {
 		return nil, err
 	}
 	return withJSON("POST", "/v1/sessions", object{"name": sessionName(),
-		"ttl": milliseconds(t.ttl), "lock_delay": milliseconds(t.lockDelay), "ends_with_locks": isOfOneLock})
+		"ttl": milliseconds(t.ttl), "lock_delay": milliseconds(t.lockDelay), "ends_with_locks": isSingleLock})
 }
 
-func (c *Client) open(ctx context.Context, r *request, t terms, isOfOneLock bool, patience time.Duration) (*Session, error) {
-	s := c.newSession(t, isOfOneLock)
+func (c *Client) open(ctx context.Context, r *request, t sessionConfig, isSingleLock bool, patience time.Duration) (*Session, error) {
+	s := c.newSession(t, isSingleLock)
 	var opened struct{ ID string }
 	got, err := c.sequencer.write(ctx, r, patience, s.openingLimit(patience), nil)
 	if err == nil {
@@ -81,10 +81,10 @@ func (c *Client) open(ctx context.Context, r *request, t terms, isOfOneLock bool
 }
 
 // openByAcquire sends an acquire that opens its own session. It returns that session and the token.
-func (c *Client) openByAcquire(ctx context.Context, r *request, t terms, patience time.Duration) (*Session, int64, error) {
+func (c *Client) openByAcquire(ctx context.Context, r *request, t sessionConfig, patience time.Duration) (*Session, int64, error) {
 	s := c.newSession(t, true)
 	var granted grant
-	got, err := c.sequencer.write(ctx, r, patience, s.openingLimit(patience), func(late *answer) {
+	got, err := c.sequencer.write(ctx, r, patience, s.openingLimit(patience), func(late *response) {
 		if late.decode(&granted) == nil {
 			s.begin(granted.Session, r.took)
 			s.Close()
@@ -100,13 +100,13 @@ func (c *Client) openByAcquire(ctx context.Context, r *request, t terms, patienc
 	return s, granted.Token, nil
 }
 
-// newSession returns a session that is about to be opened. Its lease counts from now, because a repeat gets
-// the session of the first attempt.
-func (c *Client) newSession(t terms, isOfOneLock bool) *Session {
+// newSession returns a session that is about to be opened. Its lease starts now, because a retry gets the
+// session of the first attempt.
+func (c *Client) newSession(t sessionConfig, isSingleLock bool) *Session {
 	if t.ttl < 5*time.Second && !c.hasWarnedOfTTL.Swap(true) {
 		c.log.Printf("gavel: a TTL of %v may expire during a leader election", t.ttl)
 	}
-	return &Session{client: c, ttl: t.ttl, isOfOneLock: isOfOneLock, over: make(chan struct{}), confirmed: c.now(),
+	return &Session{client: c, ttl: t.ttl, isSingleLock: isSingleLock, over: make(chan struct{}), confirmed: c.now(),
 		changed: make(chan struct{}), claims: map[string]*claim{}, released: map[string]int64{}}
 }
 
@@ -114,12 +114,12 @@ func (s *Session) openingLimit(patience time.Duration) time.Duration {
 	return shorter(s.attemptLimit(), s.client.members.shareOf(patience))
 }
 
-// begin starts to keep the session alive, once the cluster has opened it.
+// begin starts the keep-alives once the cluster has opened the session.
 func (s *Session) begin(id string, roundTrip time.Duration) {
 	s.id = id
 	s.roundTrip.Store(int64(roundTrip))
 	var keeping, watching context.Context
-	keeping, s.stopKeeping = context.WithCancel(context.Background())
+	keeping, s.stopKeepAlive = context.WithCancel(context.Background())
 	watching, s.stopWatching = context.WithCancel(context.Background())
 	s.start(func() { s.keepAlive(keeping) })
 	s.start(func() { s.watch(watching) })
@@ -136,9 +136,9 @@ func (s *Session) Done() <-chan struct{} { return s.over }
 func (s *Session) Close() error {
 	s.closing.Do(func() {
 		s.end("the session was closed")
-		s.stopKeeping()
+		s.stopKeepAlive()
 		s.stopWatching()
-		if s.tidy(context.Background(), "/v1/sessions/"+s.id) == wasGone {
+		if s.cleanUp(context.Background(), "/v1/sessions/"+s.id) == wasGone {
 			s.closeError = failure(ErrLost, "session-not-found", "session %s had already expired or been closed", s.id)
 		}
 		s.running.Wait()
@@ -172,21 +172,21 @@ func (s *Session) end(why string) {
 	close(s.over)
 	for _, each := range s.claims {
 		if each.lock == nil {
-			each.askAgain()
+			each.retry()
 		} else {
 			each.lock.lose(why, s.age())
 		}
 	}
-	s.tellChange()
+	s.notifyChange()
 }
 
-// tellChange needs the mutex.
-func (s *Session) tellChange() {
+// notifyChange wakes all waiters. The caller must hold the mutex.
+func (s *Session) notifyChange() {
 	close(s.changed)
 	s.changed = make(chan struct{})
 }
 
-func (c *claim) askAgain() {
+func (c *claim) retry() {
 	select {
 	case c.interrupt <- struct{}{}:
 	default:
@@ -196,12 +196,12 @@ func (c *claim) askAgain() {
 func (s *Session) claim(names []string) (*claim, error) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	c := &claim{interrupt: make(chan struct{}, 1), doomed: map[string]int64{}}
+	c := &claim{interrupt: make(chan struct{}, 1), pendingReleases: map[string]int64{}}
 	for _, name := range names {
 		if s.claims[name] != nil {
 			return nil, failure(nil, "already-held", "session %s already holds or is waiting for %s", s.id, name)
 		}
-		c.doomed[name] = s.released[name]
+		c.pendingReleases[name] = s.released[name]
 	}
 	for _, name := range names {
 		s.claims[name] = c
@@ -217,14 +217,14 @@ func (s *Session) forget(names []string) {
 	}
 }
 
-// release needs the claim on the names. False: one was not held.
+// release reports whether all the locks were held. The caller must have claimed the names.
 func (s *Session) release(names []string, token int64) bool {
 	wereHeld, last := true, isDone
 	for _, name := range names {
 		s.mutex.Lock()
 		s.released[name] = token
 		s.mutex.Unlock()
-		if last != isUnknown { // Else the next keep-alive finds the rest.
+		if last != isUnknown { // Otherwise the next keep-alive finds the remaining locks.
 			last = s.sendRelease(context.Background(), name, token)
 			wereHeld = wereHeld && last != wasGone
 		}
@@ -232,9 +232,9 @@ func (s *Session) release(names []string, token int64) bool {
 	return wereHeld
 }
 
-// sendRelease names the token, which keeps a late request off the next hold.
-func (s *Session) sendRelease(ctx context.Context, name string, token int64) tidied {
-	result := s.tidy(ctx, fmt.Sprintf("/v1/locks/%s?session=%s&token=%d", quote(name), s.id, token))
+// sendRelease includes the token, so that a delayed request cannot release the next hold.
+func (s *Session) sendRelease(ctx context.Context, name string, token int64) cleanupResult {
+	result := s.cleanUp(ctx, fmt.Sprintf("/v1/locks/%s?session=%s&token=%d", quote(name), s.id, token))
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
 	if result != isUnknown && s.released[name] == token {
@@ -243,27 +243,28 @@ func (s *Session) sendRelease(ctx context.Context, name string, token int64) tid
 	return result
 }
 
-type tidied int
+type cleanupResult int
 
 const (
-	isDone tidied = iota
+	isDone cleanupResult = iota
 	wasGone
 	isUnknown
 )
 
-// tidyLimit is that of an attempt to let go. A new connection takes four round trips.
-func (s *Session) tidyLimit() time.Duration {
-	return shorter(longer(tidyPatience/3, 5*time.Duration(s.roundTrip.Load())), usualAttempt)
+// cleanupLimit limits one attempt to release a lock or close the session. A new connection takes four round
+// trips.
+func (s *Session) cleanupLimit() time.Duration {
+	return shorter(longer(cleanupPatience/3, 5*time.Duration(s.roundTrip.Load())), usualAttempt)
 }
 
-func (s *Session) tidy(ctx context.Context, target string) tidied {
+func (s *Session) cleanUp(ctx context.Context, target string) cleanupResult {
 	r := newRequest("DELETE", target)
-	limit := s.tidyLimit()
+	limit := s.cleanupLimit()
 	_, err := s.client.members.call(ctx, r, 3*limit, limit)
-	status := partsOf(err).Status
+	status := asError(err).Status
 	isGone := status == 404 || status == 409
 	switch {
-	case isGone && r.timesSent == 1: // A repeat may find the work of the first try.
+	case isGone && r.timesSent == 1: // A retry may see the effect of the first attempt.
 		return wasGone
 	case isGone || err == nil:
 		return isDone

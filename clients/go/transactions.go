@@ -14,9 +14,9 @@ type Transaction struct {
 
 // An Outcome is the result of a transaction.
 type Outcome struct {
-	Succeeded bool // True if Then ran, false if Else ran.
+	Succeeded bool // Succeeded is true if Then ran, and false if Else ran.
 	Revision  int64
-	Got       map[string]Entry // The results of OpGet. Keys that do not exist are omitted.
+	Got       map[string]Entry // Got has the results of OpGet. Keys that do not exist are omitted.
 }
 
 // A Condition is an element of Transaction.If.
@@ -45,9 +45,9 @@ func HeldWith(name string, token int64) Condition {
 
 // An Operation is an element of Transaction.Then or Transaction.Else.
 type Operation struct {
-	kind    string
-	fields  object
-	isUnfit bool // It has an option that it does not take.
+	kind             string
+	fields           object
+	hasInvalidOption bool // The operation was given an option that it does not accept.
 }
 
 // OpGet reads a key into Outcome.Got. It sees what the operations before it did.
@@ -55,18 +55,18 @@ func OpGet(key string) Operation { return Operation{kind: "get", fields: object{
 
 // OpPut stores a value. It accepts the options ContentType and Ephemeral.
 func OpPut(key string, value []byte, options ...WriteOption) Operation {
-	w := writingOf(options)
+	w := newWriteConfig(options)
 	fields := withValue(key, value, w.contentType)
 	if w.session != nil {
 		fields["session"] = w.session.id
 	}
-	return Operation{"put", fields, w != writing{contentType: w.contentType, session: w.session}}
+	return Operation{"put", fields, w != writeConfig{contentType: w.contentType, session: w.session}}
 }
 
 // OpDelete removes a key. It accepts the option Recursive.
 func OpDelete(key string, options ...WriteOption) Operation {
-	w := writingOf(options)
-	return Operation{"delete", object{"key": key, "recursive": w.recursive}, w != writing{recursive: w.recursive}}
+	w := newWriteConfig(options)
+	return Operation{"delete", object{"key": key, "recursive": w.recursive}, w != writeConfig{recursive: w.recursive}}
 }
 
 func withValue(key string, value []byte, contentType string) object {
@@ -76,9 +76,9 @@ func withValue(key string, value []byte, contentType string) object {
 
 // Transact runs a transaction. It accepts the option Guard. A failed condition is not an error.
 func (c *Client) Transact(ctx context.Context, t Transaction, options ...WriteOption) (Outcome, error) {
-	w := writingOf(options)
-	if w != (writing{guard: w.guard}) {
-		return Outcome{}, misuse("Transact accepts only the Guard option")
+	w := newWriteConfig(options)
+	if w != (writeConfig{guard: w.guard}) {
+		return Outcome{}, badArgument("Transact accepts only the Guard option")
 	}
 	r, err := t.request()
 	if err != nil {
@@ -104,7 +104,7 @@ func (c *Client) Transact(ctx context.Context, t Transaction, options ...WriteOp
 			delete(outcome.Got, entry.Key)
 			continue
 		}
-		if entry.Value == nil { // The answer to a repeat has only present values.
+		if entry.Value == nil { // The response to a retry includes only values that are still current.
 			if entry, err = c.get(ctx, entry.Key, fmt.Sprintf("?revision=%d", entry.Revision)); err != nil {
 				return outcome, err
 			}
@@ -126,8 +126,8 @@ func (t Transaction) request() (*request, error) {
 	for name, branch := range map[string][]Operation{"then": t.Then, "else": t.Else} {
 		operations := []object{}
 		for _, each := range branch {
-			if each.isUnfit {
-				return nil, misuse("unsupported option for the %s operation on %s", each.kind, each.fields["key"])
+			if each.hasInvalidOption {
+				return nil, badArgument("unsupported option for the %s operation on %s", each.kind, each.fields["key"])
 			}
 			if err := checkNames(each.fields["key"]); err != nil {
 				return nil, err

@@ -33,22 +33,22 @@ type Change struct {
 // Before Go 1.23, call the result with a function, which returns false to stop.
 func (c *Client) Watch(ctx context.Context, prefix, since string) func(yield func(Update, error) bool) {
 	return func(yield func(Update, error) bool) {
-		w := &watching{client: c, prefix: prefix, position: since, reason: "start", yield: yield}
+		w := &watcher{client: c, prefix: prefix, position: since, reason: "start", yield: yield}
 		if err := w.run(ctx); err != nil {
 			yield(Update{}, err)
 		}
 	}
 }
 
-type watching struct {
+type watcher struct {
 	client           *Client
 	prefix           string
-	position, reason string // The reason is that of the next snapshot, which is due when there is no position.
+	position, reason string // The reason explains the next snapshot, which is due when there is no position.
 	yield            func(Update, error) bool
 	isStopped        bool
 }
 
-type polled struct {
+type pollResponse struct {
 	Position string
 	Events   []struct {
 		Entry
@@ -56,8 +56,8 @@ type polled struct {
 	}
 }
 
-func (w *watching) run(ctx context.Context) error {
-	// A wrong address must not look like silence.
+func (w *watcher) run(ctx context.Context) error {
+	// The first poll has a time limit, so that a wrong address does not look like an idle watch.
 	_, err := w.poll(ctx, "", 0, usualPatience)
 	for err == nil && !w.isStopped {
 		if w.position == "" {
@@ -65,14 +65,14 @@ func (w *watching) run(ctx context.Context) error {
 		} else {
 			err = w.follow(ctx)
 		}
-		if gone := partsOf(err); gone.Status == 410 {
+		if gone := asError(err); gone.Status == 410 {
 			w.position, w.reason, err = "", gone.Code, nil
 		}
 	}
 	return err
 }
 
-func (w *watching) snapshot(ctx context.Context) error {
+func (w *watcher) snapshot(ctx context.Context) error {
 	now, err := w.poll(ctx, "", 0, forever)
 	if err != nil {
 		return err
@@ -86,11 +86,11 @@ func (w *watching) snapshot(ctx context.Context) error {
 		for i := range p.Items {
 			update.Changes = append(update.Changes, Change{p.Items[i].Key, &p.Items[i]})
 		}
-		return w.tell(update)
+		return w.emit(update)
 	})
 }
 
-func (w *watching) follow(ctx context.Context) error {
+func (w *watcher) follow(ctx context.Context) error {
 	got, err := w.poll(ctx, "&since="+quote(w.position), longestWait-usualAttempt, forever)
 	if err != nil {
 		return err
@@ -107,7 +107,7 @@ func (w *watching) follow(ctx context.Context) error {
 		if i+1 < len(got.Events) && got.Events[i+1].Revision == event.Revision {
 			continue
 		}
-		if !w.tell(Update{Revision: event.Revision, Changes: changes, Position: got.positionOf(event.Revision)}) {
+		if !w.emit(Update{Revision: event.Revision, Changes: changes, Position: got.positionOf(event.Revision)}) {
 			break
 		}
 		changes = nil
@@ -115,18 +115,18 @@ func (w *watching) follow(ctx context.Context) error {
 	return nil
 }
 
-func (w *watching) tell(update Update) bool {
+func (w *watcher) emit(update Update) bool {
 	w.isStopped = !w.yield(update, nil)
 	return !w.isStopped
 }
 
-func (w *watching) poll(ctx context.Context, more string, wait, patience time.Duration) (got polled, err error) {
+func (w *watcher) poll(ctx context.Context, more string, wait, patience time.Duration) (got pollResponse, err error) {
 	r := newRequest("GET", "/v1/watch?prefix="+quote(w.prefix)+"&values=base64&wait="+milliseconds(wait)+more)
-	err = w.client.members.ask(ctx, r, patience, wait+usualAttempt, &got)
+	err = w.client.members.callJSON(ctx, r, patience, wait+usualAttempt, &got)
 	return got, err
 }
 
-func (p polled) positionOf(revision int64) string {
+func (p pollResponse) positionOf(revision int64) string {
 	_, history, _ := strings.Cut(p.Position, ".")
 	return fmt.Sprintf("%d.%s", revision, history)
 }

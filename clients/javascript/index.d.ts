@@ -1,20 +1,23 @@
-// Client for Gavel: distributed locks, leader election and configuration. All times are in milliseconds.
+// This is the client for Gavel's locks, leader election and configuration. All times are in milliseconds.
 
 /** In Node.js, omitted options default to the environment variables named below. */
 export interface ClientOptions {
-    /** GAVEL_ENDPOINTS. In a browser, the default is the origin of the page. */
+    /** The default is GAVEL_ENDPOINTS, or in a browser the origin of the page. */
     endpoints?: string | readonly string[];
-    /** The access token. It requires an https://, unix: or loopback endpoint. */
+    /** An access token requires an https://, unix: or loopback endpoint. */
     token?: string;
-    /** GAVEL_TOKEN_FILE. This and the next three are for Node.js only. The files may be replaced at run time. */
+    /**
+     * The default is GAVEL_TOKEN_FILE. This and the next three options are for Node.js only. The files may be replaced
+     * at run time.
+     */
     tokenFile?: string;
-    /** GAVEL_CA */
+    /** The default is GAVEL_CA. */
     ca?: string;
-    /** GAVEL_CERT */
+    /** The default is GAVEL_CERT. */
     cert?: string;
-    /** GAVEL_CERT_KEY */
+    /** The default is GAVEL_CERT_KEY. */
     certKey?: string;
-    /** For tests: replaces the clock that advances while the machine is suspended. */
+    /** Tests can replace the clock that advances while the machine is suspended. */
     clock?: () => number;
     /** Receives warnings. The default is console.warn. */
     warn?: (message: string) => void;
@@ -26,17 +29,19 @@ export interface Cancellable {
 }
 
 export interface SessionOptions extends Cancellable {
-    /** How long a lock outlives the last keep-alive. The default is 15 s, or 3 min in a browser without workers. */
+    /**
+     * Sets how long a lock outlives the last keep-alive. The default is 15 s, or 3 min in a browser without workers.
+     */
     ttl?: number;
-    /** How long a lock stays unavailable after the session expires. */
+    /** Sets how long a lock stays unavailable after the session expires. */
     lockDelay?: number;
 }
 
 export interface LeadOptions extends SessionOptions {
-    /** Maximum time to wait for the lock. 0 tries once without queueing. */
+    /** Limits the wait for the lock. 0 tries once without queueing. */
     timeout?: number;
     metadata?: Record<string, unknown>;
-    /** Maximum hold time, after which the lock is treated as lost and expires. */
+    /** Limits the hold time, after which the lock is treated as lost and expires. */
     holdAtMost?: number;
     /** "exit" exits Node.js unless a lost lock is released in time: with code 122, or SIGKILL if it is blocked. */
     onLost?: 'exit' | ((loss: LockLost) => void);
@@ -44,9 +49,9 @@ export interface LeadOptions extends SessionOptions {
 
 export interface LockOptions extends LeadOptions {
     shared?: boolean;
-    /** Maximum number of holders, which makes the lock a semaphore. */
+    /** Limits the number of holders, which makes the lock a semaphore. */
     limit?: number;
-    /** An existing session to use instead of a new one. */
+    /** Uses an existing session instead of a new one. */
     session?: Session;
 }
 
@@ -82,10 +87,10 @@ export interface Session {
 
 export interface Lock {
     readonly names: readonly string[];
-    /** The fencing token. */
+    /** Pass this fencing token to the protected resource, which should check it. */
     readonly token: number;
     readonly session: Session;
-    /** Aborted with a LockLost when the lock is lost. */
+    /** This signal is aborted with a LockLost when the lock is lost. */
     readonly signal: AbortSignal;
     /**
      * Throws LockLost unless the lock is certainly still held. It sends no request, so it is cheap.
@@ -93,7 +98,7 @@ export interface Lock {
      * If it has blocked its thread for seconds, it should call confirm() first.
      */
     check(): void;
-    /** Like check(), but also verifies the fencing token with the cluster. */
+    /** Works like check(), but also verifies the fencing token with the cluster. */
     confirm(): Promise<void>;
     /** Releases the lock. Resolves to false if it had been lost, and never rejects. */
     release(): Promise<boolean>;
@@ -101,7 +106,7 @@ export interface Lock {
 
 export interface Entry {
     readonly key: string;
-    /** The stored bytes, unchanged. */
+    /** These are the stored bytes, unchanged. */
     readonly value: Uint8Array;
     readonly contentType: string;
     readonly revision: number;
@@ -112,18 +117,18 @@ export interface Entry {
 
 export interface Change {
     key: string;
-    /** Null if the key was deleted. */
+    /** This is null if the key was deleted. */
     entry: Entry | null;
 }
 
 /** Discard cached keys: a snapshot follows. */
 export interface Reset {
     type: 'reset';
-    /** `start`, `compacted` or `other-cluster`. */
+    /** The reason is `start`, `compacted` or `other-cluster`. */
     reason: string;
 }
 
-/** All changes of one revision, or a page of a snapshot. */
+/** Holds all changes of one revision, or a page of a snapshot. */
 export interface Revision {
     type: 'revision';
     number: number;
@@ -142,7 +147,7 @@ export type Operation =
     | {get: {key: string}};
 
 export interface Outcome {
-    /** True if `then` ran, false if `otherwise` ran. */
+    /** This is true if `then` ran, and false if `otherwise` ran. */
     succeeded: boolean;
     revision: number;
     got: Map<string, Entry | null>;
@@ -150,7 +155,7 @@ export interface Outcome {
 
 export type Block<T> = (lock: Lock) => T | PromiseLike<T>;
 
-/** A client for one cluster. One per process or page is enough. A retried write is applied at most once. */
+/** Talks to one cluster. One client per process or page is enough. A retried write is applied at most once. */
 export class Gavel {
     constructor(options?: ClientOptions);
 
@@ -187,12 +192,12 @@ export class Gavel {
 
 export class GavelError extends Error {
     constructor(code: string, detail: string, status?: number, problem?: Record<string, any>);
-    /** The error code, such as `bad-name`. */
+    /** This is the error code, such as `bad-name`. */
     code: string;
     detail: string;
-    /** The HTTP status, or 0 if no member responded. */
+    /** This is the HTTP status, or 0 if no member responded. */
     status: number;
-    /** The body of the error response. */
+    /** This is the body of the error response. */
     problem: Record<string, any>;
 }
 

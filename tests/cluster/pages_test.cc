@@ -89,7 +89,7 @@ const std::vector<Untyped> untyped{
     {"docs/performance.md", "bench/sustained exactly-once", "a benchmark"},
     {"docs/performance.md", "bench/sustained plain-keys", "a benchmark"},
     {"docs/performance.md", "bench/sustained fleet", "a benchmark"},
-    {"docs/performance.md", "bench/wires", "a benchmark"},
+    {"docs/performance.md", "bench/tls", "a benchmark"},
     {"docs/performance.md", "bench/access ", "a benchmark"},
     {"docs/performance.md", "bench/compare ", "a benchmark"},
     {"docs/performance.md", "bench/neighbours ", "a benchmark"},

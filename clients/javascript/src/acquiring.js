@@ -1,4 +1,4 @@
-// The way to a lock.
+// This module acquires locks.
 
 import {GavelError, LockTimeout, Unavailable, codeOf} from './errors.js';
 import {Lock} from './lock.js';
@@ -9,30 +9,31 @@ import {after, pause, unlessAborted} from './waiting.js';
 /** @import {LockOptions} from '../index.js' */
 /** @import {Context} from './client.js' */
 
-// Even a timeout of 0 has to leave time for an answer.
+// Even a timeout of 0 must leave time for a response.
 const LEAST_PATIENCE = 2000;
 const LEAVE_AFTER = '60s';
 // A queued request that stays open for this long was not rejected.
 const REJECTION_TIME = 1000;
-// For this long the client remembers that the cluster is below format level 8.
+// The client remembers for this long that the cluster is below format level 8.
 const OLD_CLUSTER_TIME = 60_000;
 // An acquire that opens its own session may be executed after the call has failed. Its lock is then blocked
 // for the TTL plus the lock delay, so above this sum the client opens the session first.
 const LONGEST_ORPHANED_HOLD = 30_000;
 
-// One acquire. Whatever ends it without a lock takes its place in the queue away.
+// An Acquire is the state of one acquire call. If the call fails, it gives up its place in the queue.
 export class Acquire {
     #context;
     #names;
     #options;
     #end;
     #interrupt = new AbortController();
-    /** @type {GavelError | undefined} The latest. */
+    /** @type {GavelError | undefined} This is the error of the latest request. */
     #refusal;
-    /** @type {Request | undefined} The one that does not wait. */
+    /** @type {Request | undefined} This is the latest request that does not wait. */
     #try;
-    // A request may be executed after it was taken back, and a shared session does not end.
-    #leaves;
+    // A request may be executed after it was withdrawn, and a shared session stays open. The cluster must then remove
+    // the abandoned waiter.
+    #setsLeaveAfter;
 
     /** @param {Context} context @param {string | readonly string[]} names @param {LockOptions} options */
     constructor(context, names, options) {
@@ -40,19 +41,20 @@ export class Acquire {
         this.#names = typeof names === 'string' ? [names] : [...names];
         this.#names.forEach(inPath);
         this.#options = options;
-        // A waiter that takes turns may have no request open for minutes.
-        this.#leaves = Boolean(options.session) && !context.members.takesTurns;
+        // A waiter that shares a browser's connections may have no request open for minutes.
+        this.#setsLeaveAfter = Boolean(options.session) && !context.members.takesTurns;
         this.#end = performance.now() + (options.timeout ?? Infinity);
     }
 
     async run() {
         this.#options.signal?.throwIfAborted();
-        if (this.#options.session) return this.#inShared(this.#options.session);
+        if (this.#options.session) return this.#inSharedSession(this.#options.session);
         let lock = await this.#mayUseOneRequest() ? await this.#inOneRequest() : undefined;
-        // A wrong address must not look like a queue. Later a cluster that is away is waited for.
+        // The first attempt has a time limit, so that a wrong address does not look like a queue. Later attempts wait
+        // for an unavailable cluster.
         for (let patience = this.#isHeld() ? Infinity : PATIENCE; !lock; patience = Infinity) {
             const session = await openSession(this.#context, this.#options, true, this.#patience(patience));
-            lock = await this.#inOwn(session, () => this.#in(session));
+            lock = await this.#inOwnSession(session, () => this.#acquireIn(session));
         }
         return lock;
     }
@@ -60,11 +62,12 @@ export class Acquire {
     async #mayUseOneRequest() {
         const {platform, oldClusterUntil} = this.#context, {lockDelay, signal} = this.#options;
         // The default TTL depends on whether a worker can be started.
-        const ttl = this.#options.ttl ?? (await unlessAborted(platform.keepers(), signal)).ttl;
+        const ttl = this.#options.ttl ?? (await unlessAborted(platform.channel(), signal)).ttl;
         return ttl + (lockDelay ?? 0) <= LONGEST_ORPHANED_HOLD && this.#clock() >= oldClusterUntil;
     }
 
-    // A try that opens its own session. Undefined: the acquire continues with a separate session.
+    // Tries the lock with a request that opens its own session. Returns undefined if the acquire must continue with a
+    // separate session.
     async #inOneRequest() {
         let grant;
         try {
@@ -80,14 +83,14 @@ export class Acquire {
             return undefined;
         }
         const {session, token} = grant;
-        return this.#inOwn(session, () => this.#take(session, token));
+        return this.#inOwnSession(session, () => this.#take(session, token));
     }
 
     /**
-     * Closes the session unless it gets the lock. Undefined: there is time for another session.
+     * Closes the session unless it gets the lock. Returns undefined if there is time for another session.
      * @param {Session} session @param {() => Promise<Lock | undefined>} get
      */
-    async #inOwn(session, get) {
+    async #inOwnSession(session, get) {
         let lock;
         try {
             session.claim(this.#names, () => this.#interrupt.abort());
@@ -100,13 +103,13 @@ export class Acquire {
     }
 
     /** @param {object} session */
-    async #inShared(session) {
+    async #inSharedSession(session) {
         if (!(session instanceof Session)) throw new TypeError('session must be an object returned by session()');
         if (session.isOfOneLock) throw new TypeError('this session belongs to a single lock: use session()');
         session.claim(this.#names, () => this.#interrupt.abort());
         let lock;
         try {
-            lock = await this.#in(session);
+            lock = await this.#acquireIn(session);
         } catch (error) {
             await this.#withdraw(session);
             throw error;
@@ -117,17 +120,20 @@ export class Acquire {
         return lock;
     }
 
-    /** Undefined: the session is over, or of no more use. @param {Session} session */
-    async #in(session) {
+    /**
+     * Returns undefined if the session is closed, has expired or can no longer be used.
+     * @param {Session} session
+     */
+    async #acquireIn(session) {
         const {signal} = this.#options;
-        let queues = this.#isHeld() || this.#hasLeftATryBehind(), rest = 50;
+        let queues = this.#isHeld() || this.#mayHavePendingTry(), rest = 50;
         while (!session.isOver) {
             const keepsLimit = this.#isAtLimit() && this.#left() < REJECTION_TIME;
             try {
-                const token = await this.#ask(session, queues);
+                const token = await this.#sendAcquire(session, queues);
                 this.#refusal = undefined;
                 if (this.#names.some((name) => session.wasReleased(name, token))) {
-                    await session.release(this.#names, token);  // Its last release may yet arrive.
+                    await session.release(this.#names, token);  // An earlier release may still arrive.
                     if (this.#left() > -LEAST_PATIENCE) continue;
                 } else {
                     const lock = await this.#take(session, token);
@@ -137,21 +143,21 @@ export class Acquire {
                 signal?.throwIfAborted();
                 if (refusal instanceof GavelError && (refusal.status || !keepsLimit)) this.#refusal = refusal;
                 if (codeOf(refusal) === 'session-not-found') return undefined;
-                if (codeOf(refusal) === 'needs-level' && this.#leaves) {
-                    this.#leaves = false;
+                if (codeOf(refusal) === 'needs-level' && this.#setsLeaveAfter) {
+                    this.#setsLeaveAfter = false;
                     continue;
                 }
-                if (!isPassing(refusal)) throw refusal;
+                if (!isRetryable(refusal)) throw refusal;
                 if (queues && !this.#interrupt.signal.aborted) {
                     await pause(Math.min(rest, this.#left()), signal);
                     rest = Math.min(2 * rest, 1000);
                 }
             }
             if (this.#left() > 0) {
-                if (!queues && this.#hasLeftATryBehind() && !this.#options.session) break;
+                if (!queues && this.#mayHavePendingTry() && !this.#options.session) break;
                 queues = true;
             } else if (queues && this.#refusal && !this.#isAtLimit()) {
-                // A queue and an outage are equally silent, so a last try finds out which one this was.
+                // Neither a queue nor an outage produces a response, so a last try distinguishes them.
                 queues = false;
             } else {
                 throw await this.#failure();
@@ -161,7 +167,7 @@ export class Acquire {
     }
 
     /**
-     * Waits for a lease that is young enough. Undefined: the session or the time is over.
+     * Waits until the lease is fresh enough. Returns undefined if the session is gone or the time has run out.
      * @param {Session} session @param {number} token
      */
     async #take(session, token) {
@@ -179,17 +185,17 @@ export class Acquire {
         return this.#refusal?.code === 'limit-reached';
     }
 
-    // A member that thaws executes it, which would take the place of its session away.
-    #hasLeftATryBehind() {
+    // A stalled member may still execute an earlier try, which would remove the session from the queue.
+    #mayHavePendingTry() {
         return (this.#try?.attempts ?? 0) > 1;
     }
 
     /**
-     * The wait at the server is long, because one that ends there loses its place.
-     * @param {Session} session @param {boolean} queues
-     * @returns {Promise<number>} The token.
+     * Resolves to the fencing token. A queued request asks for a long wait, because a wait that times out at the server
+     * loses its place in the queue.
+     * @param {Session} session @param {boolean} queues @returns {Promise<number>}
      */
-    async #ask(session, queues) {
+    async #sendAcquire(session, queues) {
         const {members} = this.#context, {signal} = this.#options;
         const request = this.#request(session, queues ? '10m' : '0s');
         if (!queues) {
@@ -211,15 +217,15 @@ export class Acquire {
     }
 
     /**
-     * @param {Session | {name: string, ttl: string}} session Or the terms of one that the request opens.
-     * @param {string} wait
+     * The request opens its own session if it is given only a name and a TTL.
+     * @param {Session | {name: string, ttl: string}} session @param {string} wait
      */
     #request(session, wait) {
         const {shared, limit, lockDelay, metadata = {}} = this.#options;
         const wish = {mode: shared ? 'shared' : undefined, limit};
         const body = session instanceof Session ? {session: session.id, metadata}
             : {session_name: session.name, lock_delay: lockDelay ? duration(lockDelay) : undefined, metadata};
-        const times = {wait, ...(this.#leaves && wait !== '0s' && {leave_after: LEAVE_AFTER}),
+        const times = {wait, ...(this.#setsLeaveAfter && wait !== '0s' && {leave_after: LEAVE_AFTER}),
                        ...(!(session instanceof Session) && {ttl: session.ttl})};
         if (this.#names.length === 1) {
             const target = `/v1/locks/${inPath(this.#names[0])}?${new URLSearchParams(times)}`;
@@ -229,7 +235,7 @@ export class Acquire {
     }
 
     /**
-     * An acquire that does not wait gives the place up. A late DELETE could hit the next hold.
+     * Leaves the queue with an acquire that does not wait. A delayed DELETE could release the next hold.
      * @param {Session} session
      */
     async #withdraw(session) {
@@ -254,7 +260,7 @@ export class Acquire {
         return Math.min(most, Math.max(this.#left(), LEAST_PATIENCE));
     }
 
-    // The error at the deadline. It is a timeout only if a member reported that the lock is held.
+    // Returns the error at the deadline. It is a timeout only if a member reported that the lock is held.
     async #failure() {
         const refusal = this.#refusal, waiting = `waiting for ${this.#names.join(', ')}`;
         const why = refusal?.message ?? 'no keep-alive was confirmed';
@@ -264,7 +270,7 @@ export class Acquire {
         return refusal instanceof Unavailable ? refusal : new Unavailable('unconfirmed', `${waiting}: ${why}`);
     }
 
-    // Of the first lock that is held now; of the last refusal if the cluster does not tell.
+    // Names the holders of the first lock that is held now. If the cluster does not respond, it uses the last error.
     async #holders() {
         const problem = this.#refusal?.problem ?? {}, end = performance.now() + 500;
         const refused = problem.lock ?? this.#names[0];
@@ -291,6 +297,6 @@ function isFromOldCluster({code, detail}) {
 }
 
 /** @param {unknown} refusal @returns {refusal is GavelError} */
-function isPassing(refusal) {
+function isRetryable(refusal) {
     return refusal instanceof Unavailable || ['lock-held', 'stale-token'].includes(codeOf(refusal));
 }

@@ -1,9 +1,9 @@
-// The client. index.d.ts describes the methods.
+// This module implements the client. index.d.ts describes the methods.
 
 import {Acquire} from './acquiring.js';
 import {Config} from './config.js';
 import {isToken} from './endpoints.js';
-import {refuseUnknown} from './errors.js';
+import {rejectUnknown} from './errors.js';
 import {Members, PATIENCE} from './members.js';
 import {Sequencer} from './sequencer.js';
 import {openSession} from './session.js';
@@ -11,12 +11,12 @@ import {openSession} from './session.js';
 /** @import * as Api from '../index.js' */
 /** @import {Platform} from './platform.js' */
 /**
- * What all calls of one client share.
+ * All calls of one client share this state.
  * @typedef {object} Context
  * @property {Platform} platform
  * @property {Members} members
  * @property {Sequencer} sequencer
- * @property {number} oldClusterUntil Until then, by the clock, the cluster counts as too old to open a session
+ * @property {number} oldClusterUntil Until this clock time, the cluster counts as too old to open a session
  *           within an acquire.
  * @property {() => number} [clock]
  * @property {(message: string) => void} warn
@@ -31,7 +31,7 @@ export class Client extends Config {
 
     /** @param {Platform} platform @param {Api.ClientOptions} options */
     constructor(platform, options) {
-        refuseUnknown(options, ['endpoints', 'token', 'tokenFile', 'ca', 'cert', 'certKey', 'clock', 'warn']);
+        rejectUnknown(options, ['endpoints', 'token', 'tokenFile', 'ca', 'cert', 'certKey', 'clock', 'warn']);
         if (!isToken(options.token ?? '')) throw new TypeError('the access token must be a single line of ASCII');
         const settings = platform.settings(options);
         const members = new Members(settings, platform.transport(settings));
@@ -56,7 +56,7 @@ export class Client extends Config {
 
     /** @param {string | readonly string[]} names @param {Api.LockOptions} options @returns {Promise<Api.Lock>} */
     async acquire(names, options = {}) {
-        refuseBad(options, OF_LOCKS);
+        validateOptions(options, OF_LOCKS);
         const {session, ttl, lockDelay, holdAtMost, onLost} = options;
         if (session && (ttl ?? lockDelay ?? holdAtMost) !== undefined) {
             throw new TypeError('ttl, lockDelay and holdAtMost cannot be used with an existing session');
@@ -75,7 +75,7 @@ export class Client extends Config {
     async lead(name, value, options, block) {
         if (typeof options === 'function') return this.lead(name, value, {}, options);
         if (typeof block !== 'function') throw new TypeError('lead() requires a function');
-        refuseUnknown(options, OF_LEADERS);
+        rejectUnknown(options, OF_LEADERS);
         return this.lock(name, options, async (lock) => {
             await this.put(name, value, {guard: lock, session: lock.session, signal: options.signal});
             lock.check();
@@ -85,7 +85,7 @@ export class Client extends Config {
 
     /** @param {Api.SessionOptions} options @returns {Promise<Api.Session>} */
     async session(options = {}) {
-        refuseBad(options, OF_SESSIONS);
+        validateOptions(options, OF_SESSIONS);
         return openSession(this.#context, options, false, PATIENCE);
     }
 
@@ -95,11 +95,11 @@ export class Client extends Config {
 }
 
 /** @param {Api.LockOptions} options @param {string[]} known */
-function refuseBad(options, known) {
-    refuseUnknown(options, known);
+function validateOptions(options, known) {
+    rejectUnknown(options, known);
     for (const name of /** @type {const} */ (['ttl', 'lockDelay', 'timeout', 'holdAtMost'])) {
         const time = options[name];
-        // NaN would never be reached, and a text would be appended to the clock.
+        // A deadline of NaN would never be reached, and a string would be concatenated with the time.
         if (time !== undefined && (typeof time !== 'number' || Number.isNaN(time))) {
             throw new TypeError(`${name} must be a number of milliseconds`);
         }
@@ -111,7 +111,7 @@ function refuseBad(options, known) {
  * @param {Api.Lock} lock @param {Api.Block<T>} block
  */
 async function holding(lock, block) {
-    // Node would exit within a block that only waits for the loss.
+    // Node would otherwise exit during a block that only waits for the loss.
     const staying = setInterval(() => {}, 2 ** 30);
     let result;
     try {

@@ -1,7 +1,7 @@
-// Keys and transactions. index.d.ts describes the methods.
+// This module implements keys and transactions. index.d.ts describes the methods.
 
-import {LockLost, codeOf, refuseUnknown} from './errors.js';
-import {TAKEN} from './lease.js';
+import {LockLost, codeOf, rejectUnknown} from './errors.js';
+import {REVOKED} from './lease.js';
 import {Lock} from './lock.js';
 import {PATIENCE, Request, inPath, withJson} from './members.js';
 import {Entry, encoded, entryOf, sent} from './values.js';
@@ -22,7 +22,7 @@ export class Config {
 
     /** @param {string} key @param {Api.Cancellable} options */
     async get(key, options = {}) {
-        refuseUnknown(options, ['signal']);
+        rejectUnknown(options, ['signal']);
         return this.#read(key, '', options.signal).catch((error) => {
             if (codeOf(error) === 'key-not-found') return null;
             throw error;
@@ -31,7 +31,7 @@ export class Config {
 
     /** @param {string} key @param {unknown} value @param {Api.PutOptions} options @returns {Promise<number>} */
     async put(key, value, options = {}) {
-        refuseUnknown(options, ['signal', 'guard', 'ifRevision', 'session', 'contentType']);
+        rejectUnknown(options, ['signal', 'guard', 'ifRevision', 'session', 'contentType']);
         if (/[^ -~]/.test(options.contentType ?? '')) throw new TypeError('contentType must be a single line of ASCII');
         const [body, ownType] = encoded(value);
         const target = `/v1/config/${inPath(key)}${options.session ? `?session=${options.session.id}` : ''}`;
@@ -41,7 +41,7 @@ export class Config {
 
     /** @param {string} key @param {Api.DeleteOptions} options */
     async delete(key, options = {}) {
-        refuseUnknown(options, ['signal', 'guard', 'ifRevision', 'recursive']);
+        rejectUnknown(options, ['signal', 'guard', 'ifRevision', 'recursive']);
         const target = `/v1/config/${inPath(key)}${options.recursive ? '?recursive=true' : ''}`;
         return this.#write(new Request('DELETE', target), options).then(() => true, (error) => {
             if (codeOf(error) === 'key-not-found') return false;
@@ -51,7 +51,7 @@ export class Config {
 
     /** @param {Api.Cancellable} options @returns {AsyncGenerator<Entry, void, void>} */
     async* entries(prefix = '', options = {}) {
-        refuseUnknown(options, ['signal']);
+        rejectUnknown(options, ['signal']);
         for await (const page of pages(this.#members, prefix, PATIENCE, options.signal)) {
             for (const item of page.items) yield entryOf(item);
         }
@@ -63,7 +63,7 @@ export class Config {
      * @returns {Promise<Api.Outcome>}
      */
     async transact(conditions, then, otherwise = [], options = {}) {
-        refuseUnknown(options, ['signal', 'guard']);
+        rejectUnknown(options, ['signal', 'guard']);
         const parts = {if: conditions.map(sent), then: then.map(sent), else: otherwise.map(sent)};
         const answer = await this.#write(withJson('POST', '/v1/transactions?values=base64', parts), options);
         const got = new Map();
@@ -71,7 +71,7 @@ export class Config {
             if (!item) continue;
             if (!item.exists) got.set(item.key, null);
             else if ('value' in item) got.set(item.key, entryOf(item));
-            // The answer to a repeat has only present values.
+            // The response to a retry includes only values that are still current.
             else got.set(item.key, await this.#read(item.key, `?revision=${item.revision}`, options.signal));
         }
         return {succeeded: answer.succeeded, revision: answer.revision, got};
@@ -79,7 +79,7 @@ export class Config {
 
     /** @param {Api.WatchOptions} options */
     watch(prefix = '', options = {}) {
-        refuseUnknown(options, ['signal', 'since']);
+        rejectUnknown(options, ['signal', 'since']);
         return watch(this.#members, prefix, options);
     }
 
@@ -102,7 +102,7 @@ export class Config {
         try {
             return (await this.#sequencer.write(request, {signal})).json();
         } catch (error) {
-            if (error instanceof LockLost && guard instanceof Lock) guard.lose(TAKEN);
+            if (error instanceof LockLost && guard instanceof Lock) guard.lose(REVOKED);
             throw error;
         }
     }

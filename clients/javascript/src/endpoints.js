@@ -1,16 +1,16 @@
-// Where the members are.
+// This module parses the endpoints of the members.
 
 /**
  * @typedef {object} Endpoint
  * @property {string} url
  * @property {string} scheme
- * @property {string} host The path of a Unix socket.
+ * @property {string} host For a Unix socket, this is its path.
  * @property {number} port
  */
 
 /**
- * @param {string | readonly string[]} given @param {string} scheme For those that name none.
- * @param {boolean} hasToken
+ * `scheme` is the default for endpoints that have none.
+ * @param {string | readonly string[]} given @param {string} scheme @param {boolean} hasToken
  */
 export function parseEndpoints(given, scheme, hasToken) {
     const texts = (typeof given === 'string' ? given.split(',') : given).map((text) => text.trim());

@@ -1,4 +1,4 @@
-// What goes wrong. index.d.ts says what each kind means.
+// This module defines the errors. index.d.ts says what each one means.
 
 export class GavelError extends Error {
     name = 'GavelError';
@@ -24,10 +24,10 @@ export function codeOf(error) {
 }
 
 /**
- * A misspelt option must not be silent: it may be a condition or a time limit.
+ * A misspelt option must not be ignored, because it may be a condition or a time limit.
  * @param {object} options @param {string[]} known
  */
-export function refuseUnknown(options, known) {
+export function rejectUnknown(options, known) {
     if (typeof options !== 'object') throw new TypeError('options must be an object');
     const unknown = Object.keys(options).find((name) => !known.includes(name));
     if (unknown) throw new TypeError(`unknown option ${unknown}; valid options are ${known.join(', ')}`);

@@ -1,7 +1,7 @@
-// Keeps sessions alive and judges their locks. It runs in a worker, so a blocked program changes nothing.
+// The keeper sends keep-alives and detects lost locks. It runs in a worker, so a blocked program does not stop it.
 
 import {codeOf} from './errors.js';
-import {DUE, ENDED, LAPSED, LOST, Lease, OVERDUE, TAKEN} from './lease.js';
+import {DUE, ENDED, LEASE_EXPIRED, LOST, Lease, OVERDUE, REVOKED} from './lease.js';
 import {Members, Request} from './members.js';
 import {after, pause} from './waiting.js';
 
@@ -13,58 +13,58 @@ import {after, pause} from './waiting.js';
  * @typedef {{name: string, token: number}} Held
  * @typedef {{names: readonly string[], token: number, endsAt: number, exits: boolean, why: Int32Array}} Hold
  * @typedef {{do: 'keep', id: string, ttl: number, cells: BigInt64Array, skew: number, settings: Settings,
- *            present: number}} Keep
+ *            current: number}} Keep
  * @typedef {Keep | {do: 'skew', skew: number} | {do: 'hold', hold: Hold} | {do: 'drop'}
  *           | {do: 'lose', name: string, why: number} | {do: 'forget', name: string}} Order
  * @typedef {{is: 'confirmed', sent: Stamp, took: number, held: Held[]} | {is: 'over'}
- *           | {is: 'lost', name: string, token: number, why: number}} News
+ *           | {is: 'lost', name: string, token: number, why: number}} KeeperEvent
  */
 
 /**
- * Gives the function that takes orders. A key stands for a session: ids repeat between clusters.
- * @param {Basics} basics @param {(key: number, news: News) => void} tell
+ * Returns the function that receives orders. A key identifies each session, because ids repeat between clusters.
+ * @param {Basics} basics @param {(key: number, event: KeeperEvent) => void} emit
  * @returns {(key: number, order: Order) => void}
  */
-export function keeper(basics, tell) {
-    /** @type {Map<number, Kept>} */
+export function keeper(basics, emit) {
+    /** @type {Map<number, KeptSession>} */
     const sessions = new Map();
     return (key, order) => {
-        if (order.do === 'keep') sessions.set(key, new Kept(basics, order, (news) => tell(key, news)));
-        sessions.get(key)?.obey(order);
+        if (order.do === 'keep') sessions.set(key, new KeptSession(basics, order, (event) => emit(key, event)));
+        sessions.get(key)?.handle(order);
         if (order.do === 'drop') sessions.delete(key);
     };
 }
 
-class Kept {
+class KeptSession {
     #basics;
-    #tell;
+    #emit;
     #id;
     #lease;
     #members;
-    #skew;  // How far a clock that was handed in is ahead. A function cannot come to a worker.
+    #skew;  // A custom clock is this far ahead. The function itself cannot be sent to a worker.
     #isOver = false;
     #keeping = new AbortController();
-    /** @type {Map<string, Hold & {isLost?: boolean, killsAt?: number}>} By the first of their names. */
+    /** @type {Map<string, Hold & {isLost?: boolean, killsAt?: number}>} The key is the first name of the hold. */
     #holds = new Map();
     /** @type {Timer | undefined} */
     #timer;
 
-    /** @param {Basics} basics @param {Keep} order @param {(news: News) => void} tell */
-    constructor(basics, order, tell) {
+    /** @param {Basics} basics @param {Keep} order @param {(event: KeeperEvent) => void} emit */
+    constructor(basics, order, emit) {
         this.#basics = basics;
-        this.#tell = tell;
+        this.#emit = emit;
         this.#id = order.id;
         this.#skew = order.skew;
         this.#lease = new Lease(order.ttl, () => [basics.now(), basics.clock() + this.#skew], order.cells);
         this.#members = new Members(order.settings, basics.transport(order.settings));
-        this.#members.present = order.present;
+        this.#members.current = order.current;
         this.#keepAlive().catch((error) => {
             if (!this.#keeping.signal.aborted) throw error;
         }).finally(() => this.#members.close());
     }
 
     /** @param {Order} order */
-    obey(order) {
+    handle(order) {
         if (order.do === 'skew') this.#skew = order.skew;
         if (order.do === 'hold') this.#holds.set(order.hold.names[0], {...order.hold});
         if (order.do === 'lose') this.#lose(order.name, order.why);
@@ -73,13 +73,13 @@ class Kept {
             this.#holds.clear();
             this.#keeping.abort();
         }
-        this.#judge();
+        this.#checkDeadlines();
     }
 
     async #keepAlive() {
         const {signal} = this.#keeping;
         while (!this.#isOver) {
-            // A pause does not count the time that the machine sleeps.
+            // A timer does not advance while the machine is suspended.
             const due = this.#lease.timeUntil(DUE);
             if (due > 0) await pause(Math.min(due, 1000), signal);
             else if (!await this.#renew()) await pause(Math.min(this.#lease.ttl / 60, 500), signal);
@@ -95,45 +95,48 @@ class Kept {
         } catch (error) {
             if (codeOf(error) === 'session-not-found') {
                 this.#isOver = true;
-                this.#judge();
-                this.#tell({is: 'over'});
+                this.#checkDeadlines();
+                this.#emit({is: 'over'});
             }
             return false;
         }
-        this.#judge();  // A loss that nobody saw still counts.
-        if (answer.held && answer.held.length === answer.held_count) this.#compare(answer.held, answer.revision);
+        this.#checkDeadlines();  // An unobserved loss still counts.
+        if (answer.held && answer.held.length === answer.held_count) this.#reconcile(answer.held, answer.revision);
         this.#lease.confirm(sent);
-        this.#tell({is: 'confirmed', sent, took: this.#lease.now()[0] - sent[0], held: answer.held ?? []});
-        this.#judge();
+        this.#emit({is: 'confirmed', sent, took: this.#lease.now()[0] - sent[0], held: answer.held ?? []});
+        this.#checkDeadlines();
         return true;
     }
 
-    /** @param {Held[]} held @param {number} revision A member that lags may not know of a grant yet. */
-    #compare(held, revision) {
+    /**
+     * The revision is checked because a lagging member may not know of a grant yet.
+     * @param {Held[]} held @param {number} revision
+     */
+    #reconcile(held, revision) {
         const tokens = new Map(held.map(({name, token}) => [name, token]));
         for (const [first, {names, token}] of this.#holds) {
-            if (revision >= token && names.some((name) => tokens.get(name) !== token)) this.#lose(first, TAKEN);
+            if (revision >= token && names.some((name) => tokens.get(name) !== token)) this.#lose(first, REVOKED);
         }
     }
 
-    // Does what is due, and comes again when more is.
-    #judge() {
+    // Handles the deadlines that have passed, and schedules the next check.
+    #checkDeadlines() {
         const now = this.#basics.now(), left = this.#lease.timeUntil(LOST);
         let next = left > 0 ? Math.min(left, 1000) : 1000;
         for (const [name, hold] of this.#holds) {
             if (this.#isOver) this.#lose(name, ENDED);
-            if (left <= 0) this.#lose(name, LAPSED);
+            if (left <= 0) this.#lose(name, LEASE_EXPIRED);
             if (now >= hold.endsAt) {
                 hold.endsAt = Infinity;
                 this.#lose(name, OVERDUE);
-                this.#keeping.abort();  // The session lapses, though a program that hangs never closes it.
+                this.#keeping.abort();  // The session must expire even if the program hangs.
             }
             const killsAt = hold.killsAt ?? Infinity;
             if (now >= killsAt) this.#basics.kill?.();
             next = Math.min(next, hold.endsAt - now, killsAt - now);
         }
         clearTimeout(this.#timer);
-        if (this.#holds.size > 0) this.#timer = after(next, () => this.#judge());
+        if (this.#holds.size > 0) this.#timer = after(next, () => this.#checkDeadlines());
     }
 
     /** @param {string} name @param {number} why */
@@ -143,6 +146,6 @@ class Kept {
         hold.isLost = true;
         if (hold.exits) hold.killsAt = this.#basics.now() + this.#lease.grace();
         Atomics.compareExchange(hold.why, 0, 0, why);
-        this.#tell({is: 'lost', name, token: hold.token, why});
+        this.#emit({is: 'lost', name, token: hold.token, why});
     }
 }

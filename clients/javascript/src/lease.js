@@ -1,12 +1,12 @@
-// What may be believed of a session. The program and the worker read it from the same memory, where they can.
+// A lease says how long a session is certainly alive. The program and the worker share its memory where they can.
 
 /** @typedef {[monotonic: number, withSleep: number]} Stamp */
 
-// Parts of the TTL, counted from when the last confirmed keep-alive was sent.
+// These fractions of the TTL are measured from when the last confirmed keep-alive was sent.
 export const DUE = 1 / 3, JEOPARDY = 1 / 2, LOST = 3 / 4, EXIT = 9 / 10;
 
-// Why a lock is lost. A number fits into shared memory.
-export const LAPSED = 1, ENDED = 2, TAKEN = 3, OVERDUE = 4, CLOSED = 5, LEFT = 6;
+// The reasons for a loss are numbers, so that they fit into shared memory.
+export const LEASE_EXPIRED = 1, ENDED = 2, REVOKED = 3, OVERDUE = 4, CLOSED = 5, LEFT = 6;
 export const REASONS = [
     'the lock was released',
     'no keep-alive was confirmed in time',
@@ -17,7 +17,7 @@ export const REASONS = [
     'the page was unloaded',
 ];
 
-// A page shares memory only if it is cross-origin isolated. Elsewhere messages bring its copy up to date.
+// A page shares memory only if it is cross-origin isolated. Otherwise messages keep its copy up to date.
 export const SHARES_MEMORY = typeof SharedArrayBuffer === 'function' && globalThis.crossOriginIsolated !== false;
 
 /** @param {number} bytes */
@@ -34,12 +34,15 @@ export class Lease {
         this.attemptLimit = Math.min(ttl / 6, 5000);
     }
 
-    /** A reader may see one half renewed before the other, and then finds the lease older. @param {Stamp} sent */
+    /**
+     * A reader may see only one of the two times updated, which makes the lease seem older.
+     * @param {Stamp} sent
+     */
     confirm(sent) {
         sent.forEach((time, at) => Atomics.store(this.cells, at, BigInt(Math.floor(time))));
     }
 
-    // As a part of the TTL, by the clock that has run further.
+    // Returns the age as a fraction of the TTL, by the clock that has advanced more.
     age() {
         const confirmed = [0, 1].map((at) => Number(Atomics.load(this.cells, at)));
         return Math.max(...this.now().map((time, at) => time - confirmed[at])) / this.ttl;
@@ -50,7 +53,7 @@ export class Lease {
         return (mark - this.age()) * this.ttl;
     }
 
-    // The time in which work has to stop, when a lock is lost now.
+    // Returns how long the work has to stop if a lock is lost now.
     grace() {
         return Math.min(this.timeUntil(EXIT), (EXIT - LOST) * this.ttl);
     }

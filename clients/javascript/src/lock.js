@@ -1,9 +1,9 @@
-// A lock that is held.
+// This module implements a held lock.
 
 import {LockLost} from './errors.js';
-import {LAPSED, LOST, OVERDUE, REASONS, TAKEN, memory} from './lease.js';
+import {LEASE_EXPIRED, LOST, OVERDUE, REASONS, REVOKED, memory} from './lease.js';
 import {Request, inPath} from './members.js';
-import {idlyAfter} from './waiting.js';
+import {afterUnref} from './waiting.js';
 
 /** @import {LockOptions} from '../index.js' */
 /** @import {Context} from './client.js' */
@@ -17,7 +17,7 @@ export class Lock {
     #onLost;
     #hasOwnSession;
     #endsAt;
-    #why = new Int32Array(memory(4));  // The keeper writes it, too.
+    #why = new Int32Array(memory(4));  // The keeper also writes this.
     #loss = new AbortController();
     #isReleased = false;
     /** @type {Promise<boolean> | undefined} */
@@ -57,7 +57,7 @@ export class Lock {
                 await this.#context.members.call(new Request('GET', target), {
                     patience: this.session.lease.timeUntil(LOST), limit: this.session.lease.attemptLimit});
             } catch (error) {
-                if (error instanceof LockLost) this.lose(TAKEN);
+                if (error instanceof LockLost) this.lose(REVOKED);
                 this.check();
                 throw error;
             }
@@ -66,10 +66,10 @@ export class Lock {
     }
 
     release() {
-        return this.#releasing ??= this.#letGo();
+        return this.#releasing ??= this.#releaseOnce();
     }
 
-    // The value of `Gavel-Lock`, with which the cluster does a write only while this is held.
+    // Returns the `Gavel-Lock` header value that makes a write conditional on this lock.
     async guard() {
         await this.session.catchUp();
         this.check();
@@ -85,7 +85,7 @@ export class Lock {
         const isOld = this.session.lease.age() >= LOST;
         const why = Atomics.load(this.#why, 0);
         if (why) this.lose(why);
-        else if (isOld) this.lose(LAPSED);
+        else if (isOld) this.lose(LEASE_EXPIRED);
         else if (this.#context.platform.now() >= this.#endsAt) this.lose(OVERDUE);
     }
 
@@ -96,15 +96,15 @@ export class Lock {
         this.session.order({do: 'lose', name: this.names[0], why});
         const onLost = this.#onLost, {lease} = this.session;
         if (onLost === 'exit') {
-            // The keeper can only kill, so this comes a little before it.
-            this.#exit = idlyAfter(lease.grace() - lease.ttl / 40, () => this.#context.platform.exit?.(EXIT_LOCK_LOST));
+            // The keeper can only send SIGKILL, so this exit comes slightly earlier.
+            this.#exit = afterUnref(lease.grace() - lease.ttl / 40, () => this.#context.platform.exit?.(EXIT_LOCK_LOST));
         } else if (onLost) {
             queueMicrotask(() => onLost(this.signal.reason));
         }
         this.#loss.abort(this.#error());
     }
 
-    async #letGo() {
+    async #releaseOnce() {
         const {session, names} = this;
         if (session.mayBeBehind()) await session.catchUp();
         this.judge();
@@ -112,12 +112,12 @@ export class Lock {
         clearTimeout(this.#exit);
         session.order({do: 'forget', name: names[0]});
         session.settle();
-        // The end of a session tells only whether it had any lock left.
+        // Closing a session reports only whether it still held any lock.
         const isAlone = this.#hasOwnSession && names.length === 1;
         const wasHeld = await (isAlone ? session.close() : session.release(names, this.token));
         if (this.#hasOwnSession) await session.close();
         session.forget(names);
-        if (!wasHeld) Atomics.compareExchange(this.#why, 0, 0, TAKEN);
+        if (!wasHeld) Atomics.compareExchange(this.#why, 0, 0, REVOKED);
         return wasHeld && !this.signal.aborted;
     }
 

@@ -1,4 +1,5 @@
-// The cluster as one server: any member answers anything, so the next is asked when one does not.
+// Members presents the cluster as one server. Any member can serve any request, so a failed request is retried at the
+// next one.
 
 import {Conflict, GavelError, LockLost, Unavailable} from './errors.js';
 import {after, onAbort, pause} from './waiting.js';
@@ -8,20 +9,20 @@ import {after, onAbort, pause} from './waiting.js';
 
 export const PATIENCE = 15_000;
 export const ATTEMPT = 5_000;
-// Proxies cut a silent request after 30 to 60 s.
+// Proxies close an idle request after 30 to 60 s.
 export const LONGEST_WAIT = 25_000;
-// A timer that is so late tells of a blocked loop, not of a silent member.
+// A timer that fires this late indicates a blocked event loop, not an unresponsive member.
 const BLOCKED = 300;
-const PASSING = [408, 429, 502, 503, 504];
+const RETRYABLE = [408, 429, 502, 503, 504];
 const NEVER_SENT = ['ECONNREFUSED', 'ENOENT', 'ENOTFOUND', 'EAI_AGAIN'];
 
 export class Request {
-    attempts = 0;  // That may have reached a member.
-    rejections = 0;  // The attempts that certainly were not executed.
-    took = 0;  // The attempt that was answered.
-    revision = 0;  // The Gavel-Revision of the latest response.
-    waits = false;  // The member keeps it open until something happens.
-    isUrgent = false;  // What it waits for has happened.
+    attempts = 0;  // This many attempts may have reached a member.
+    rejections = 0;  // This many attempts certainly were not executed.
+    took = 0;  // This is the duration of the latest attempt.
+    revision = 0;  // This is the Gavel-Revision of the latest response.
+    waits = false;  // The member keeps the request open until something happens.
+    isUrgent = false;  // The awaited event has already happened.
 
     /**
      * @param {string} method @param {string} target @param {Uint8Array} [body]
@@ -41,7 +42,7 @@ export function withJson(method, target, document) {
     return new Request(method, target, body, {'Content-Type': 'application/json'});
 }
 
-export class Answer {
+export class MemberResponse {
     /** @param {number} status @param {(name: string) => string} header @param {Uint8Array} body */
     constructor(status, header, body) {
         this.status = status;
@@ -60,7 +61,7 @@ export class Answer {
 }
 
 /**
- * The name of a lock or key within a path. Browsers resolve dots there, and would ask for another name.
+ * Escapes the name of a lock or key for a path. Browsers resolve dot segments, and would request another name.
  * @param {string} name
  */
 export function inPath(name) {
@@ -77,8 +78,8 @@ export function duration(ms) {
 }
 
 export class Members {
-    present = 0;
-    revision = 0;  // The highest Gavel-Revision received.
+    current = 0;
+    revision = 0;  // This is the highest Gavel-Revision received.
     #transport;
 
     /** @param {Settings} settings @param {Transport} transport */
@@ -90,24 +91,24 @@ export class Members {
     }
 
     /**
-     * Repeats what may pass, until the patience is used up.
+     * Retries after transient errors. `patience` limits the whole call, and `limit` each attempt.
      * @param {Request} request @param {{patience?: number, limit?: number, signal?: AbortSignal}} options
      */
     async call(request, {patience = PATIENCE, limit = ATTEMPT, signal} = {}) {
         let end = performance.now() + patience, hasGrace = true;
         const left = () => end - performance.now();
         /** @type {Unavailable | undefined} */
-        let told;
+        let bestError;
         for (let rest = 50; ; rest = Math.min(2 * rest, 1000)) {
             for (let asked = 0; asked < this.count; asked++) {
                 try {
                     return await this.attempt(request, Math.max(Math.min(limit, left()), 50), signal);
                 } catch (failure) {
                     if (!(failure instanceof Unavailable)) throw failure;
-                    // A member's word says more than a closed port.
-                    if (!told || failure.status || (!told.status && left() > 0)) told = failure;
+                    // An error from a member is more informative than a connection failure.
+                    if (!bestError || failure.status || (!bestError.status && left() > 0)) bestError = failure;
                     if (hasGrace && left() < -BLOCKED) [end, hasGrace] = [performance.now() + BLOCKED, false];
-                    if (left() <= 0) throw told;
+                    if (left() <= 0) throw bestError;
                 }
             }
             await pause(Math.min(rest, left()), signal);
@@ -115,12 +116,12 @@ export class Members {
     }
 
     /**
-     * At one member. The next attempt goes to another if this one is Unavailable.
-     * @param {Request} request @param {number} limit Of the member's silence.
-     * @param {AbortSignal} [signal] @param {AbortSignal} [interrupt] It counts as a broken connection.
+     * Sends the request to one member. After Unavailable, the next attempt goes to another. `limit` is how long the
+     * member may send nothing, and `interrupt` acts like a broken connection.
+     * @param {Request} request @param {number} limit @param {AbortSignal} [signal] @param {AbortSignal} [interrupt]
      */
     async attempt(request, limit, signal, interrupt) {
-        // A turn is too short to tell a frozen member from a long wait, so each goes to another one.
+        // A turn is too short to distinguish a stalled member from a long wait, so each turn uses another member.
         for (let turns = 0; ; turns++) {
             signal?.throwIfAborted();
             const stop = new AbortController();
@@ -130,16 +131,16 @@ export class Members {
             let turn;
             try {
                 if (request.waits) turn = await this.#transport.turn?.(request.isUrgent, stop.signal);
-                at = (this.present + turns) % this.count;
+                at = (this.current + turns) % this.count;
                 const answer = await this.#exchange(this.settings.endpoints[at], request, limit, stop, turn);
-                // If it is cut off, it tells a watch of nothing.
-                if (answer.header('gavel-leader') === 'none') this.#pass(at);
+                // A member without a leader sends no watch events.
+                if (answer.header('gavel-leader') === 'none') this.#advance(at);
                 return answer;
             } catch (error) {
                 signal?.throwIfAborted();
                 if (error instanceof GavelError && !(error instanceof Unavailable)) throw error;
                 if (turn?.signal.aborted && !interrupt?.aborted) continue;
-                this.#pass(at);
+                this.#advance(at);
                 if (NEVER_SENT.includes(Object(error).code)) request.attempts--;
                 if (error instanceof Unavailable) throw error;
                 const why = stop.signal.aborted ? stop.signal.reason : error;
@@ -155,14 +156,20 @@ export class Members {
         this.#transport.close();
     }
 
-    /** Of a keep-alive, which no burst of the program delays. @param {number} ms */
-    noteRoundTrip(ms) {
-        this.#transport.noteRoundTrip?.(ms);
+    /**
+     * The time comes from a keep-alive, which the program's own requests cannot delay.
+     * @param {number} ms
+     */
+    recordRoundTrip(ms) {
+        this.#transport.recordRoundTrip?.(ms);
     }
 
-    /** Unless another request has left this member already. @param {number} at */
-    #pass(at) {
-        if (at === this.present) this.present = (at + 1) % this.count;
+    /**
+     * Moves to the next member, unless another request has already done so.
+     * @param {number} at
+     */
+    #advance(at) {
+        if (at === this.current) this.current = (at + 1) % this.count;
     }
 
     /**
@@ -176,7 +183,7 @@ export class Members {
         request.attempts++;
         const began = performance.now();
         try {
-            // An answer that has begun is read to its end, however slow the line is.
+            // A response that has begun is read to its end, however slow the network is.
             const answer = await this.#transport.exchange(endpoint, request, stop.signal, () => {
                 forgetTurn();
                 clearTimeout(timer);
@@ -185,7 +192,7 @@ export class Members {
             request.revision = Number(answer.header('gavel-revision')) || 0;
             this.revision = Math.max(this.revision, request.revision);
             if (answer.isRejection()) request.rejections++;
-            return judged(endpoint, answer);
+            return checkResponse(endpoint, answer);
         } finally {
             request.took = performance.now() - began;
             clearTimeout(timer);
@@ -193,9 +200,9 @@ export class Members {
     }
 }
 
-/** @param {Endpoint} endpoint @param {Answer} answer */
-function judged(endpoint, answer) {
-    // Another server's 404 must not pass for a missing key, nor its 200 for a keep-alive.
+/** @param {Endpoint} endpoint @param {MemberResponse} answer */
+function checkResponse(endpoint, answer) {
+    // Another server's 404 must not be mistaken for a missing key, nor its 200 for a keep-alive.
     if (!answer.header('gavel-revision')) {
         throw new Unavailable(`http-${answer.status}`, `${endpoint.url} responded, but is not a Gavel member`);
     }
@@ -207,7 +214,7 @@ function judged(endpoint, answer) {
         problem = {};
     }
     const code = problem.code ?? `http-${answer.status}`;
-    const Kind = PASSING.includes(answer.status) ? Unavailable
+    const Kind = RETRYABLE.includes(answer.status) ? Unavailable
         : code === 'precondition-failed' ? Conflict
         : code === 'stale-token' ? LockLost : GavelError;
     throw new Kind(code, problem.detail ?? '', answer.status, problem);

@@ -1,18 +1,18 @@
-// Exactly-once writes with sequenced idempotency keys.
+// Sequenced idempotency keys make each write execute exactly once.
 
 import {GavelError, Unavailable} from './errors.js';
 import {PATIENCE} from './members.js';
 
-/** @import {Answer, Members, Request} from './members.js' */
+/** @import {MemberResponse, Members, Request} from './members.js' */
 /** @typedef {{name: string, sequence: number}} ClientId */
 /** @typedef {{patience?: number, limit?: number, signal?: AbortSignal}} Limits */
 
-// The limit of one attempt to learn the outcome of an abandoned write. There is time for two.
+// This limits one attempt to learn the outcome of an abandoned write. There is time for two.
 const UNDO_ATTEMPT = 1500;
 const EXPIRED = 'idempotency-key-expired';
 const REUSED = 'idempotency-key-reused';
 
-// Sends each write under a client id that has no other write open.
+// Sends each write under a client id that has no other write in flight.
 export class Sequencer {
     #members;
     #randomId;
@@ -22,7 +22,7 @@ export class Sequencer {
 
     /**
      * @param {Members} members @param {() => string} randomId
-     * @param {() => number} clock It keeps running while the machine sleeps.
+     * @param {() => number} clock It advances while the machine is suspended.
      */
     constructor(members, randomId, clock) {
         this.#members = members;
@@ -31,9 +31,9 @@ export class Sequencer {
     }
 
     /**
-     * As Members.call(), but the cluster executes the request at most once.
-     * If the call fails and an attempt may have been executed, it is repeated and `undo` gets the response.
-     * @param {Request} request @param {Limits} limits @param {(answer: Answer) => Promise<unknown>} [undo]
+     * Works like Members.call(), but the cluster executes the request at most once. If the call fails after an attempt
+     * that may have been executed, it is retried and `undo` gets the response.
+     * @param {Request} request @param {Limits} limits @param {(answer: MemberResponse) => Promise<unknown>} [undo]
      */
     async write(request, limits, undo) {
         const client = this.#idle.pop() ?? this.#newId();

@@ -1,20 +1,20 @@
-// A client's life in the cluster, as the program sees it. The keeper keeps it alive.
+// This module implements the program's side of a session. The keeper sends its keep-alives.
 
 import {GavelError} from './errors.js';
 import {CLOSED, ENDED, JEOPARDY, LEFT, LOST, Lease, SHARES_MEMORY} from './lease.js';
 import {ATTEMPT, Request, duration, inPath, withJson} from './members.js';
-import {idlyAfter, pause, unlessAborted} from './waiting.js';
+import {afterUnref, pause, unlessAborted} from './waiting.js';
 
 /** @import {SessionOptions} from '../index.js' */
 /** @import {Context} from './client.js' */
-/** @import {Held, News} from './keeper.js' */
-/** @import {Keepers} from './keepers.js' */
+/** @import {Held, KeeperEvent} from './keeper.js' */
+/** @import {KeeperChannel} from './channel.js' */
 /** @import {Lock} from './lock.js' */
-/** @import {Answer} from './members.js' */
+/** @import {MemberResponse} from './members.js' */
 /** @import {Timer} from './waiting.js' */
 
-const TIDY_PATIENCE = 2000;
-// The time in which a page takes the messages that have piled up while it was blocked.
+const CLEANUP_PATIENCE = 2000;
+// A page gets this long to process the messages that accumulated while it was blocked.
 const CATCHING_UP = 100;
 
 /**
@@ -38,7 +38,7 @@ export async function openSession(context, options, isOfOneLock, patience) {
 export async function openByAcquire(context, options, patience, acquire) {
     const {name, ttl, limits, start} = await prepare(context, options, true, patience);
     const request = acquire({name, ttl});
-    const sessionOf = (/** @type {Answer} */ grant) => start(grant.json().session, request.took);
+    const sessionOf = (/** @type {MemberResponse} */ grant) => start(grant.json().session, request.took);
     const grant = await context.sequencer.write(request, limits, (late) => sessionOf(late).close());
     return {session: sessionOf(grant), token: grant.json().token};
 }
@@ -50,14 +50,14 @@ export async function openByAcquire(context, options, patience, acquire) {
  */
 async function prepare(context, {ttl, signal}, isOfOneLock, patience) {
     const {platform, members} = context;
-    const keepers = await unlessAborted(platform.keepers(), signal);
-    const lease = new Lease(ttl ?? keepers.ttl, () => [platform.now(), (context.clock ?? platform.clock)()]);
-    lease.confirm(lease.now());  // A repeat gets the session of the first attempt.
+    const channel = await unlessAborted(platform.channel(), signal);
+    const lease = new Lease(ttl ?? channel.ttl, () => [platform.now(), (context.clock ?? platform.clock)()]);
+    lease.confirm(lease.now());  // A retry gets the session of the first attempt.
     const limit = Math.max(Math.min(lease.attemptLimit, patience / members.count), 100);
     /** @param {string} id @param {number} roundTrip */
     const start = (id, roundTrip) => {
         if (lease.ttl < 5000) context.warn(`a TTL of ${lease.ttl} ms may expire during a leader election`);
-        return new Session(context, keepers, id, lease, isOfOneLock, roundTrip);
+        return new Session(context, channel, id, lease, isOfOneLock, roundTrip);
     };
     return {name: platform.name().slice(-200), ttl: duration(lease.ttl), limits: {patience, limit, signal}, start};
 }
@@ -65,14 +65,14 @@ async function prepare(context, {ttl, signal}, isOfOneLock, patience) {
 export class Session {
     isOver = false;
     #context;
-    #callOffBeacon;
+    #cancelBeacon;
     #wasInJeopardy = false;
-    #roundTrip;  // Of its opening, and then of the last keep-alive.
-    /** @type {Map<string, () => void>} Names whose acquire is under way, with what makes it ask again. */
+    #roundTrip;  // This is measured when the session is opened, and at each keep-alive.
+    /** @type {Map<string, () => void>} Each name that is being acquired maps to a function that forces a retry. */
     #wanted = new Map();
     /** @type {Map<string, Lock>} */
     #locks = new Map();
-    /** @type {Map<string, number>} The highest tokens whose release may still be on its way. */
+    /** @type {Map<string, number>} These are the highest tokens whose release may still be in flight. */
     #released = new Map();
     /** @type {Promise<boolean> | undefined} */
     #closing;
@@ -80,20 +80,20 @@ export class Session {
     #timer;
 
     /**
-     * @param {Context} context @param {Keepers} keepers @param {string} id @param {Lease} lease
+     * @param {Context} context @param {KeeperChannel} channel @param {string} id @param {Lease} lease
      * @param {boolean} isOfOneLock @param {number} roundTrip
      */
-    constructor(context, keepers, id, lease, isOfOneLock, roundTrip) {
+    constructor(context, channel, id, lease, isOfOneLock, roundTrip) {
         this.#roundTrip = roundTrip;
         this.id = id;
         this.ttl = lease.ttl;
         this.lease = lease;
         this.#context = context;
         this.isOfOneLock = isOfOneLock;
-        const {settings, present} = context.members;
-        this.order = keepers.line((news) => this.#hear(news));
-        this.order({do: 'keep', id, ttl: lease.ttl, cells: lease.cells, skew: this.#skew(), settings, present});
-        this.#callOffBeacon = context.platform.postAtLeaving?.(settings, `/v1/sessions/${id}/end`, () => {
+        const {settings, current} = context.members;
+        this.order = channel.connect((event) => this.#onEvent(event));
+        this.order({do: 'keep', id, ttl: lease.ttl, cells: lease.cells, skew: this.#skew(), settings, current});
+        this.#cancelBeacon = context.platform.postOnUnload?.(settings, `/v1/sessions/${id}/end`, () => {
             this.#end(LEFT);
             this.#stop();
         });
@@ -102,15 +102,15 @@ export class Session {
 
     close() {
         if (!this.#closing) {
-            this.#closing = this.#tidy(new Request('DELETE', `/v1/sessions/${this.id}`))
-                .then((wasThere) => wasThere !== false).finally(this.#callOffBeacon);
+            this.#closing = this.#cleanUp(new Request('DELETE', `/v1/sessions/${this.id}`))
+                .then((wasThere) => wasThere !== false).finally(this.#cancelBeacon);
             this.#end(CLOSED);
             this.#stop();
         }
         return this.#closing;
     }
 
-    // The lease may only seem old, because the worker's news has not been taken yet.
+    // The lease may only seem old, because the worker's events have not been processed yet.
     mayBeBehind() {
         return !SHARES_MEMORY && !this.isOver && this.lease.age() >= LOST;
     }
@@ -123,11 +123,11 @@ export class Session {
         return !this.isOver && this.lease.age() < JEOPARDY;
     }
 
-    /** @param {readonly string[]} names @param {() => void} askAgain */
-    claim(names, askAgain) {
+    /** @param {readonly string[]} names @param {() => void} retry */
+    claim(names, retry) {
         const taken = names.find((name) => this.#wanted.has(name) || this.#locks.has(name));
         if (taken) throw new GavelError('already-held', `session ${this.id} already holds or is waiting for ${taken}`);
-        for (const name of names) this.#wanted.set(name, askAgain);
+        for (const name of names) this.#wanted.set(name, retry);
     }
 
     /** @param {Lock} lock */
@@ -153,15 +153,15 @@ export class Session {
     }
 
     /**
-     * Of a shared session. The token keeps a late request off the next hold. False: one was not held.
+     * Resolves to false if a lock was not held. The token keeps a delayed request from releasing the next hold.
      * @param {readonly string[]} names @param {number} token
      */
     async release(names, token) {
         const outcomes = await Promise.all(names.map(async (name) => {
             if (!this.wasReleased(name, token)) this.#released.set(name, token);
             const target = `/v1/locks/${inPath(name)}?session=${this.id}&token=${token}`;
-            const wasHeld = await this.#tidy(new Request('DELETE', target));
-            // An acquire that is under way may yet be answered with this token.
+            const wasHeld = await this.#cleanUp(new Request('DELETE', target));
+            // An acquire in progress may still receive this token.
             if (wasHeld !== undefined && this.#released.get(name) === token && !this.#wanted.has(name)) {
                 this.#released.delete(name);
             }
@@ -170,17 +170,17 @@ export class Session {
         return !outcomes.includes(false);
     }
 
-    // The time for a release. A new connection takes four round trips.
+    // Returns the time limits of a release. A new connection takes four round trips.
     tidying() {
-        const limit = Math.min(Math.max(TIDY_PATIENCE / 3, 5 * this.#roundTrip), ATTEMPT);
+        const limit = Math.min(Math.max(CLEANUP_PATIENCE / 3, 5 * this.#roundTrip), ATTEMPT);
         return {patience: 3 * limit, limit};
     }
 
     /**
-     * Undefined: no member has answered. False: the first attempt found nothing to let go of.
+     * Resolves to undefined if no member responded, and to false if the first attempt found nothing to release.
      * @param {Request} request
      */
-    async #tidy(request) {
+    async #cleanUp(request) {
         try {
             await this.#context.members.call(request, this.tidying());
             return true;
@@ -191,26 +191,26 @@ export class Session {
         }
     }
 
-    /** @param {News} news */
-    #hear(news) {
-        if (news.is === 'over') {
+    /** @param {KeeperEvent} event */
+    #onEvent(event) {
+        if (event.is === 'over') {
             this.#end(ENDED);
-        } else if (news.is === 'lost') {
-            const lock = this.#locks.get(news.name);
-            if (lock?.token === news.token) lock.lose(news.why);
+        } else if (event.is === 'lost') {
+            const lock = this.#locks.get(event.name);
+            if (lock?.token === event.token) lock.lose(event.why);
         } else {
-            if (!SHARES_MEMORY) this.lease.confirm(news.sent);
-            this.#roundTrip = news.took;
-            this.#context.members.noteRoundTrip(news.took);
-            news.held.forEach((held) => this.#account(held));
+            if (!SHARES_MEMORY) this.lease.confirm(event.sent);
+            this.#roundTrip = event.took;
+            this.#context.members.recordRoundTrip(event.took);
+            event.held.forEach((held) => this.#reconcile(held));
         }
     }
 
     /** @param {Held} held */
-    #account({name, token}) {
-        const askAgain = this.#wanted.get(name);
-        if (askAgain) askAgain();  // The member at which it waits may be frozen.
-        // A request that was given up may yet be executed.
+    #reconcile({name, token}) {
+        const retry = this.#wanted.get(name);
+        if (retry) retry();  // The member at which it waits may have stalled.
+        // An abandoned request may still have been executed.
         else if (!this.#locks.has(name) && !this.isOfOneLock) void this.release([name], token);
     }
 
@@ -218,13 +218,13 @@ export class Session {
     #end(why) {
         this.isOver = true;
         this.#locks.forEach((lock) => lock.lose(why));
-        this.#wanted.forEach((askAgain) => askAgain());
+        this.#wanted.forEach((retry) => retry());
     }
 
     #stop() {
         clearTimeout(this.#timer);
         this.#timer = undefined;
-        // The keeper still has to end a program that goes on working under a lock of this session.
+        // The keeper must still kill a program that continues to work under a lock of this session.
         if (![...this.#locks.values()].some((lock) => lock.mayExit())) this.order({do: 'drop'});
     }
 
@@ -238,10 +238,10 @@ export class Session {
         return clock ? clock() - platform.clock() : 0;
     }
 
-    // Timers stand still while the machine sleeps, so it looks every second.
+    // Timers stop while the machine is suspended, so the lease is checked every second.
     #watchLater() {
         const ahead = [JEOPARDY, LOST].map((mark) => this.lease.timeUntil(mark)).filter((ms) => ms > 0);
-        this.#timer = idlyAfter(Math.min(1000, ...ahead), () => this.#watch());
+        this.#timer = afterUnref(Math.min(1000, ...ahead), () => this.#watch());
     }
 
     async #watch() {
@@ -249,10 +249,10 @@ export class Session {
         if (this.isOver) return;
         this.#watchLater();
         if (this.#context.clock) this.order({do: 'skew', skew: this.#skew()});
-        const isInJeopardy = !this.isFresh(), isNews = isInJeopardy && !this.#wasInJeopardy;
+        const isInJeopardy = !this.isFresh(), isNew = isInJeopardy && !this.#wasInJeopardy;
         this.#wasInJeopardy = isInJeopardy;
         if (isInJeopardy) this.#locks.forEach((lock) => lock.judge());
-        if (isNews && this.#locks.size > 0) {
+        if (isNew && this.#locks.size > 0) {
             this.#context.warn(`session ${this.id} may expire: keep-alives are not being confirmed`);
         }
     }

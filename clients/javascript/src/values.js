@@ -1,4 +1,4 @@
-// Values on their way to the cluster and back, byte for byte.
+// This module encodes and decodes values without changing their bytes.
 
 export class Entry {
     /**
@@ -23,20 +23,23 @@ export class Entry {
     }
 }
 
-/** @param {any} item Of a list, a watch or a transaction. */
+/** Decodes an item of a list, a watch or a transaction. @param {any} item */
 export function entryOf(item) {
     const text = atob(item.value), value = new Uint8Array(text.length);
     for (let at = 0; at < text.length; at++) value[at] = text.charCodeAt(at);
     return new Entry(item.key, value, item.content_type, item.revision, item.version);
 }
 
-/** Unlike instanceof, it knows objects of other realms. @param {unknown} value */
+/**
+ * Unlike instanceof, this recognises objects from other realms.
+ * @param {unknown} value
+ */
 function kindOf(value) {
     return Object.prototype.toString.call(value).slice('[object '.length, -1);
 }
 
 /**
- * Bytes are copied, so that a repeat sends the same ones.
+ * Bytes are copied, so that a retry sends the same ones.
  * @param {unknown} value @returns {[body: Uint8Array, contentType: string]}
  */
 export function encoded(value) {
@@ -57,7 +60,10 @@ export function encoded(value) {
     return [new TextEncoder().encode(json), 'application/json'];
 }
 
-/** A condition or an operation, as the HTTP API takes it. @param {Record<string, any>} part @returns {object} */
+/**
+ * Encodes a condition or an operation for the HTTP API.
+ * @param {Record<string, any>} part @returns {object}
+ */
 export function sent(part) {
     if ('put' in part) return {...part, put: sent(part.put)};
     if (!('value' in part)) return part;

@@ -1,4 +1,4 @@
-// Timers and signals.
+// This module has helpers for timers and abort signals.
 
 /** @typedef {ReturnType<typeof setTimeout>} Timer */
 
@@ -11,10 +11,10 @@ export function after(ms, work) {
 }
 
 /**
- * The same, but Node does not stay for it.
+ * Works like after(), but does not keep Node running.
  * @param {number} ms @param {() => void} work
  */
-export function idlyAfter(ms, work) {
+export function afterUnref(ms, work) {
     const timer = after(ms, work);
     timer.unref?.();
     return timer;
@@ -24,9 +24,9 @@ export function idlyAfter(ms, work) {
 const listeners = new WeakMap();
 
 /**
- * A signal gets one listener however many calls share it, for Node warns of more than ten.
+ * A signal gets one listener however many calls share it, because Node warns about more than ten.
  * @param {AbortSignal | undefined} signal @param {() => void} listener
- * @returns {() => void} It takes the listener away.
+ * @returns {() => void} It removes the listener.
  */
 export function onAbort(signal, listener) {
     if (signal?.aborted) listener();

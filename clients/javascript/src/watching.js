@@ -1,4 +1,4 @@
-// Lists and watches. What is not iterated asks for nothing.
+// This module implements lists and watches. They send no request until they are iterated.
 
 import {GavelError} from './errors.js';
 import {ATTEMPT, LONGEST_WAIT, PATIENCE, Request, duration} from './members.js';
@@ -26,7 +26,7 @@ export async function* pages(members, prefix, patience, signal) {
  * @returns {AsyncGenerator<Reset | Revision, void, void>}
  */
 export async function* watch(members, prefix, {since: position, signal}) {
-    /** @param {number} patience @param {string} [since] Without it the answer comes at once. */
+    /** @param {number} patience @param {string} [since] Without it, the member responds immediately. */
     async function poll(patience, since) {
         const wait = since ? LONGEST_WAIT - ATTEMPT : 0;
         const query = `prefix=${encodeURIComponent(prefix)}&values=base64&wait=${duration(wait)}`;
@@ -35,7 +35,7 @@ export async function* watch(members, prefix, {since: position, signal}) {
         return (await members.call(request, {patience, limit: wait + ATTEMPT, signal})).json();
     }
 
-    await poll(PATIENCE);  // A wrong address must not look like silence.
+    await poll(PATIENCE);  // The time limit keeps a wrong address from looking like an idle watch.
     for (let reason = 'start'; ;) {
         try {
             if (!position) {

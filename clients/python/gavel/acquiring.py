@@ -1,4 +1,4 @@
-"""The way to a lock."""
+"""Acquires locks."""
 import contextlib
 import math
 import time
@@ -12,12 +12,12 @@ from .lock import Lock, LockOptions
 from .members import ATTEMPT, LONGEST_WAIT, PATIENCE, Request, Stop, with_json
 from .session import TTL, Session, duration, opened, opened_by_acquire, session_name
 
-# Even a timeout of 0 has to leave time for an answer.
+# Even a timeout of 0 must leave time for a response.
 LEAST_PATIENCE = 2.0
 LEAVE_AFTER = '60s'
 # A queued request that stays open for this long was not rejected.
 REJECTION_TIME = 1.0
-# For this long the client remembers that the cluster is below format level 8.
+# The client remembers for this long that the cluster is below format level 8.
 OLD_CLUSTER_TIME = 60.0
 # An acquire that opens its own session may be executed after the call has failed. Its lock is then blocked
 # for the TTL plus the lock delay, so above this sum the client opens the session first.
@@ -31,7 +31,7 @@ def _is_from_old_cluster(refusal: GavelError) -> bool:
 
 
 class Acquire:
-    """One acquire. Whatever ends it without a lock takes its place in the queue away."""
+    """Holds the state of one acquire call. If the call fails, it gives up its place in the queue."""
 
     def __init__(self, context: Context, names: str | Sequence[str], options: LockOptions,
                  stop: Stop) -> None:
@@ -39,22 +39,24 @@ class Acquire:
         self._ttl = TTL if options.ttl is None else options.ttl
         self._names = [names] if isinstance(names, str) else list(names)
         self._end = time.monotonic() + (math.inf if options.timeout is None else options.timeout)
-        self._refusal: GavelError | None = None  # The latest.
-        self._try: Request | None = None  # The request that does not wait.
-        # A request may be executed after it was taken back, and a shared session does not end.
-        self._leaves = options.session is not None
+        self._refusal: GavelError | None = None  # This is the error of the latest request.
+        self._try: Request | None = None  # This is the latest request that does not wait.
+        # A request may be executed after it was withdrawn, and a shared session stays open. The cluster must
+        # then remove the abandoned waiter.
+        self._sets_leave_after = options.session is not None
 
     def run(self) -> Lock:
         if session := self._options.session:
-            return self._in_shared(session)
+            return self._in_shared_session(session)
         if self._may_use_one_request() and (lock := self._in_one_request()):
             return lock
-        # A wrong address must not look like a queue. Later a cluster that is away is waited for.
+        # The first attempt has a time limit, so that a wrong address does not look like a queue. Later
+        # attempts wait for an unavailable cluster.
         patience = math.inf if self._is_held() else PATIENCE
         while True:
             session = opened(self._context, self._ttl, self._options.lock_delay, True,
                              self._patience(patience), self._stop)
-            if lock := self._in_own(session, self._in):
+            if lock := self._in_own_session(session, self._acquire_in):
                 return lock
             patience = math.inf
 
@@ -63,7 +65,8 @@ class Acquire:
                 and self._context.clock() >= self._context.old_cluster_until)
 
     def _in_one_request(self) -> Lock | None:
-        """A try that opens its own session. None: the acquire continues with a separate session."""
+        """Tries the lock with a request that opens its own session. Returns None if the acquire must
+        continue with a separate session."""
         try:
             session, token = opened_by_acquire(self._context, self._request(None, '0s'), self._ttl,
                                                self._patience(PATIENCE), self._stop)
@@ -74,13 +77,13 @@ class Acquire:
             elif refusal.code not in ('lock-held', 'stale-token'):
                 raise
         else:
-            return self._in_own(session, lambda own: self._take(own, token))
+            return self._in_own_session(session, lambda own: self._take(own, token))
         if self._is_held() and self._left() <= 0:
             raise self._failure()
         return None
 
-    def _in_own(self, session: Session, get: Callable[[Session], Lock | None]) -> Lock | None:
-        """Closes the session unless it gets the lock. None: there is time for another session."""
+    def _in_own_session(self, session: Session, get: Callable[[Session], Lock | None]) -> Lock | None:
+        """Closes the session unless it gets the lock. Returns None if there is time for another session."""
         try:
             with session.claiming(self._names, self._stop):
                 if lock := get(session):
@@ -93,32 +96,32 @@ class Acquire:
             raise self._failure()
         return None
 
-    def _in_shared(self, session: Session) -> Lock:
+    def _in_shared_session(self, session: Session) -> Lock:
         if session.is_inherited():
             raise GavelError('session-not-found', 'a forked child cannot use the session of its parent')
         with session.claiming(self._names, self._stop):
             try:
-                if lock := self._in(session):
+                if lock := self._acquire_in(session):
                     return lock
             except BaseException:
                 self._withdraw(session)
                 raise
             raise GavelError('session-not-found', f'session {session.id} has expired or was closed')
 
-    def _in(self, session: Session) -> Lock | None:
-        """None: the session is over, or of no more use."""
-        queues, pause = self._is_held() or self._has_left_a_try_behind(), 0.05
+    def _acquire_in(self, session: Session) -> Lock | None:
+        """Returns None if the session is closed, has expired or can no longer be used."""
+        queues, pause = self._is_held() or self._may_have_pending_try(), 0.05
         while not session.is_over:
             keeps_limit = self._is_at_limit() and self._left() < REJECTION_TIME
             try:
-                token = self._ask(session, queues)
+                token = self._send_acquire(session, queues)
             except GavelError as refusal:
                 if refusal.status or not keeps_limit:
                     self._refusal = refusal
                 if refusal.code == 'session-not-found':
                     return None
-                if refusal.code == 'needs-level' and self._leaves:
-                    self._leaves = False
+                if refusal.code == 'needs-level' and self._sets_leave_after:
+                    self._sets_leave_after = False
                     continue
                 if not isinstance(refusal, Unavailable) and refusal.code not in ('lock-held', 'stale-token'):
                     raise
@@ -128,17 +131,17 @@ class Acquire:
             else:
                 self._refusal = None
                 if any(session.was_released(name, token) for name in self._names):
-                    session.release(self._names, token)  # An earlier hold, whose release may yet arrive.
+                    session.release(self._names, token)  # An earlier release may still arrive.
                     if self._left() > -LEAST_PATIENCE:
                         continue
                 elif lock := self._take(session, token):
                     return lock
             if self._left() > 0:
-                if not queues and self._has_left_a_try_behind() and not self._options.session:
+                if not queues and self._may_have_pending_try() and not self._options.session:
                     return None
                 queues = True
             elif queues and self._refusal and not self._is_at_limit():
-                # A queue and an outage are equally silent, so a last try finds out which one this was.
+                # Neither a queue nor an outage produces a response, so a last try distinguishes them.
                 queues = False
             else:
                 raise self._failure()
@@ -150,8 +153,8 @@ class Acquire:
     def _is_at_limit(self) -> bool:
         return self._refusal is not None and self._refusal.code == 'limit-reached'
 
-    def _has_left_a_try_behind(self) -> bool:
-        """A member that thaws executes it, which would take the place of its session away."""
+    def _may_have_pending_try(self) -> bool:
+        """A stalled member may still execute an earlier try, which removes the session from the queue."""
         return self._try is not None and self._try.attempts > 1
 
     def _take(self, session: Session, token: int) -> Lock | None:
@@ -162,8 +165,9 @@ class Acquire:
             session.adopt(lock)
             return lock
 
-    def _ask(self, session: Session, queues: bool) -> int:
-        """The wait at the server is long, because one that ends there loses its place."""
+    def _send_acquire(self, session: Session, queues: bool) -> int:
+        """Returns the fencing token. A queued request asks for a long wait, because a wait that times out
+        at the server loses its place in the queue."""
         request = self._request(session, '10m' if queues else '0s')
         request.is_taken_back = True
         if queues:
@@ -177,11 +181,12 @@ class Acquire:
 
     def _request(self, session: Session | None, wait: str) -> Request:
         """Without a session, the request opens one."""
-        wish: dict[str, Any] = {'mode': 'shared'} if self._options.shared else {}
+        fields: dict[str, Any] = {'mode': 'shared'} if self._options.shared else {}
         if self._options.limit is not None:
-            wish['limit'] = self._options.limit
+            fields['limit'] = self._options.limit
         body: dict[str, Any] = {'metadata': self._options.metadata or {}}
-        times = {'wait': wait, **({'leave_after': LEAVE_AFTER} if self._leaves and wait != '0s' else {})}
+        times = {'wait': wait,
+                 **({'leave_after': LEAVE_AFTER} if self._sets_leave_after and wait != '0s' else {})}
         if session:
             body['session'] = session.id
         else:
@@ -190,13 +195,14 @@ class Acquire:
             if self._options.lock_delay:
                 body['lock_delay'] = duration(self._options.lock_delay)
         if len(self._names) == 1:
-            return with_json('PUT', f'/v1/locks/{quote(self._names[0])}?{urlencode(times)}', {**body, **wish})
-        locks = [{'name': name, **wish} for name in self._names]
+            return with_json('PUT', f'/v1/locks/{quote(self._names[0])}?{urlencode(times)}',
+                             {**body, **fields})
+        locks = [{'name': name, **fields} for name in self._names]
         body.update(times, locks=locks)
         return with_json('POST', '/v1/locks', body)
 
     def _withdraw(self, session: Session) -> None:
-        """An acquire that does not wait gives the place up. A late DELETE could hit the next hold."""
+        """Leaves the queue with a try, because a delayed DELETE could release the next hold."""
         with contextlib.suppress(GavelError):
             answer = self._members.call(self._request(session, '0s'), *session.tidying())
             session.release(self._names, answer.json()['token'])
@@ -208,7 +214,7 @@ class Acquire:
         return min(most, max(self._left(), LEAST_PATIENCE))
 
     def _failure(self) -> GavelError:
-        """The error at the deadline. It is a timeout only if a member reported that the lock is held."""
+        """Returns the error at the deadline. It is a timeout only if the lock was reported as held."""
         refusal, waiting = self._refusal, f'waiting for {", ".join(self._names)}'
         if isinstance(refusal, Unavailable):
             return refusal
@@ -217,7 +223,7 @@ class Acquire:
         return Unavailable('unconfirmed', f'{waiting}: {refusal or "no keep-alive was confirmed"}')
 
     def _holders(self) -> str:
-        """Of the first lock that is held now; of the last refusal if the cluster does not tell."""
+        """Names the holders of the first lock that is held now, or else those in the last error."""
         problem = self._refusal.problem if self._refusal else {}
         refused, end = problem.get('lock', self._names[0]), time.monotonic() + 0.5
         try:

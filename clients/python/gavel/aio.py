@@ -1,4 +1,4 @@
-"""The asyncio client. Requests run on threads, so a blocked event loop does not lose a lock."""
+"""Implements the asyncio client. Requests run on threads, so a blocked event loop loses no lock."""
 import asyncio
 import contextlib
 import functools
@@ -16,11 +16,11 @@ from .session import TTL, Session
 T = TypeVar('T')
 
 
-async def _aside(work: Callable[[], T], stop: Stop | None = None,
+async def _in_thread(work: Callable[[], T], stop: Stop | None = None,
                  undo: Callable[[T], object] | None = None) -> T:
-    """On a thread of its own: waiters would fill a pool, and its threads delay the exit.
+    """Runs `work` on a new thread, because waiters would fill a pool and its threads delay the exit.
 
-    A cancellation sets `stop`, lets the work end, and undoes what it has achieved."""
+    A cancellation sets `stop`, waits for the work to finish, and undoes its result."""
     loop = asyncio.get_running_loop()
     done: asyncio.Future[T] = loop.create_future()
     done.add_done_callback(lambda future: future.exception())
@@ -45,12 +45,12 @@ async def _aside(work: Callable[[], T], stop: Stop | None = None,
             with contextlib.suppress(asyncio.CancelledError):
                 await asyncio.wait([done])
         if undo and done.exception() is None:
-            await _aside(functools.partial(undo, done.result()), Stop())
+            await _in_thread(functools.partial(undo, done.result()), Stop())
         raise
 
 
 class AsyncLock:
-    """The asyncio version of Lock. `held` is the underlying Lock."""
+    """Provides Lock for asyncio. `held` is the underlying Lock."""
 
     def __init__(self, held: Lock) -> None:
         self.held, self.names, self.token, self.session = held, held.names, held.token, held.session
@@ -59,10 +59,10 @@ class AsyncLock:
         self.held.check()
 
     async def confirm(self) -> None:
-        await _aside(self.held.confirm)
+        await _in_thread(self.held.confirm)
 
     async def release(self) -> bool:
-        return await _aside(self.held.release, Stop())
+        return await _in_thread(self.held.release, Stop())
 
 
 @contextlib.asynccontextmanager
@@ -99,7 +99,7 @@ async def _holding(lock: AsyncLock) -> AsyncIterator[AsyncLock]:
 
 
 class AsyncGavel:
-    """The asyncio version of Gavel.
+    """Provides Gavel for asyncio.
 
     If a lock is lost, `async with` cancels its body and raises LockLost."""
 
@@ -121,13 +121,14 @@ class AsyncGavel:
             yield lock
 
     async def acquire(self, names: str | Sequence[str], **options: Any) -> AsyncLock:
-        wish, stop = LockOptions(**options), Stop()
-        return AsyncLock(await _aside(lambda: self.blocking._acquire(names, wish, stop), stop, Lock.release))
+        parsed, stop = LockOptions(**options), Stop()
+        return AsyncLock(await _in_thread(lambda: self.blocking._acquire(names, parsed, stop), stop,
+                                          Lock.release))
 
     @contextlib.asynccontextmanager
     async def lead(self, name: str, value: object, **options: Any) -> AsyncIterator[AsyncLock]:
-        wish, stop = LockOptions(**options), Stop()
-        held = await _aside(lambda: self.blocking._lead(name, value, wish, stop), stop, Lock.release)
+        parsed, stop = LockOptions(**options), Stop()
+        held = await _in_thread(lambda: self.blocking._lead(name, value, parsed, stop), stop, Lock.release)
         async with _holding(AsyncLock(held)) as lock:
             yield lock
 
@@ -137,7 +138,7 @@ class AsyncGavel:
         try:
             yield session
         finally:
-            await _aside(session.close, Stop())
+            await _in_thread(session.close, Stop())
 
     async def get(self, key: str) -> Entry | None:
         return await self._do(lambda gavel: gavel.get(key))
@@ -167,9 +168,9 @@ class AsyncGavel:
         stop = Stop()
         steps = self.blocking._watch(prefix, since, stop)
         while True:
-            yield await _aside(lambda: next(steps), stop)
+            yield await _in_thread(lambda: next(steps), stop)
 
     async def _do(self, work: Callable[[Gavel], T], undo: Callable[[T], object] | None = None) -> T:
-        """A write that was cancelled must not be repeated: it would overwrite later ones."""
+        """A cancelled write must not be retried, because it would overwrite later ones."""
         stop = Stop()
-        return await _aside(lambda: work(self.blocking._until(stop)), stop, undo)
+        return await _in_thread(lambda: work(self.blocking._until(stop)), stop, undo)

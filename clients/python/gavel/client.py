@@ -1,4 +1,4 @@
-"""The client."""
+"""Implements the blocking client."""
 import copy
 import math
 from collections.abc import Sequence
@@ -13,10 +13,10 @@ from .session import TTL, Session, clock_of_sleep, opened
 
 
 class Gavel(Config):
-    """A client for one cluster. It is thread-safe and remains usable after a fork.
+    """Talks to one cluster. It is thread-safe and remains usable after a fork.
 
-    Omitted arguments default to GAVEL_ENDPOINTS, GAVEL_TOKEN_FILE, GAVEL_CA, GAVEL_CERT and GAVEL_CERT_KEY.
-    `clock` returns seconds, and must advance while the machine is suspended."""
+    Omitted arguments default to GAVEL_ENDPOINTS, GAVEL_TOKEN_FILE, GAVEL_CA, GAVEL_CERT and
+    GAVEL_CERT_KEY. `clock` returns seconds, and must advance while the machine is suspended."""
 
     def __init__(self, endpoints: str | Sequence[str] | None = None, *, token_file: str | None = None,
                  ca: str | None = None, cert: str | None = None, cert_key: str | None = None,
@@ -52,7 +52,7 @@ class Gavel(Config):
                               session=session)
         return self._acquire(names, options, Stop())
 
-    acquire = lock  # For use without `with`. The caller must call release().
+    acquire = lock  # Use this name without `with`. The caller must call release().
 
     def lead(self, name: str, value: object, **options: Any) -> Lock:
         """Waits to be elected leader, and stores `value` in the key `name` for the leader's term."""
@@ -63,7 +63,7 @@ class Gavel(Config):
         return opened(self._context, ttl, lock_delay, False, PATIENCE, self._stop or Stop())
 
     def _until(self, stop: Stop) -> Self:
-        """The same client, which sends nothing more once that is set."""
+        """Returns a copy of the client that sends nothing once `stop` is set."""
         stopping = copy.copy(self)
         stopping._stop = stop
         return stopping

@@ -1,4 +1,4 @@
-"""Keys, transactions and watches."""
+"""Implements keys, transactions and watches."""
 import base64
 import contextlib
 import json
@@ -18,7 +18,7 @@ from .session import Session, duration
 @dataclass(frozen=True)
 class Entry:
     key: str
-    value: bytes  # The stored bytes, unchanged.
+    value: bytes  # These are the stored bytes, unchanged.
     content_type: str
     revision: int
     version: int
@@ -34,7 +34,7 @@ class Entry:
 @dataclass(frozen=True)
 class Change:
     key: str
-    entry: Entry | None  # None if the key was deleted.
+    entry: Entry | None  # This is None if the key was deleted.
 
 
 @dataclass(frozen=True)
@@ -45,7 +45,7 @@ class Reset:
 
 @dataclass(frozen=True)
 class Revision:
-    """All changes of one revision, or a page of a snapshot."""
+    """Holds all changes of one revision, or a page of a snapshot."""
     number: int
     changes: list[Change]
     # Pass this as `since` to resume the watch. It is None until the last page of a snapshot.
@@ -54,7 +54,7 @@ class Revision:
 
 @dataclass(frozen=True)
 class Outcome:
-    succeeded: bool  # True if `then` ran, False if `otherwise` ran.
+    succeeded: bool  # This is True if `then` ran, and False if `otherwise` ran.
     revision: int
     got: dict[str, Entry | None]
 
@@ -72,9 +72,9 @@ def _entry(item: Mapping[str, Any]) -> Entry:
                  item['version'])
 
 
-def _sent(part: Mapping[str, Any]) -> dict[str, Any]:
+def _encoded_part(part: Mapping[str, Any]) -> dict[str, Any]:
     if 'put' in part:
-        return {**part, 'put': _sent(part['put'])}
+        return {**part, 'put': _encoded_part(part['put'])}
     if 'value' not in part:
         return dict(part)
     if 'encoding' in part:
@@ -85,7 +85,7 @@ def _sent(part: Mapping[str, Any]) -> dict[str, Any]:
 
 
 class Config:
-    """Key operations. A retried write is applied at most once. With `guard`, that lock must be held."""
+    """Reads and writes keys. A retried write is applied at most once. A `guard` lock must be held."""
 
     _context: Context
     _members: Members
@@ -133,11 +133,12 @@ class Config:
                  otherwise: Sequence[Mapping[str, Any]] = (), *, guard: Lock | None = None) -> Outcome:
         """Runs a transaction. Conditions and operations are as in the HTTP API, and values as in put()."""
         parts = {'if': conditions, 'then': then, 'else': otherwise}
-        document = {name: [_sent(each) for each in part] for name, part in parts.items()}
+        document = {name: [_encoded_part(each) for each in part] for name, part in parts.items()}
         answer = self._write(with_json('POST', '/v1/transactions?values=base64', document), None, guard)
         got: dict[str, Entry | None] = {}
         for item in (result['get'] for result in answer['results'] if 'get' in result):
-            if item['exists'] and 'value' not in item:  # The answer to a repeat has only present values.
+            # The response to a retry includes only values that are still current.
+            if item['exists'] and 'value' not in item:
                 target = f'/v1/config/{quote(item["key"])}?revision={item["revision"]}'
                 past = self._members.call(Request('GET', target), stop=self._stop)
                 item.update(value=base64.b64encode(past.body), content_type=past.headers['Content-Type'],
@@ -177,7 +178,8 @@ class Config:
 
     def _watch(self, prefix: str, position: str | None, stop: Stop) -> Iterator[Reset | Revision]:
         reason = 'start'
-        self._poll(prefix, '', 0, PATIENCE, stop)  # A wrong address must not look like silence.
+        # The first poll has a time limit, so that a wrong address does not look like an idle watch.
+        self._poll(prefix, '', 0, PATIENCE, stop)
         while True:
             try:
                 if not position:

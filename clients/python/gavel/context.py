@@ -1,4 +1,4 @@
-"""What all calls of one client share."""
+"""Holds the state that all calls of one client share."""
 import math
 from collections.abc import Callable
 
@@ -12,5 +12,5 @@ class Context:
     def __init__(self, members: Members, clock: Clock) -> None:
         self.members, self.clock = members, clock
         self.sequencer = Sequencer(members, clock)
-        # Until then, by the clock, the cluster counts as too old to open a session within an acquire.
+        # Until this clock time, the cluster counts as too old to open a session within an acquire.
         self.old_cluster_until = -math.inf

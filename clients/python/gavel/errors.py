@@ -1,9 +1,10 @@
-"""The exceptions that the client raises."""
+"""Defines the exceptions that the client raises."""
 from typing import Any
 
 
 class GavelError(Exception):
-    """The base exception. `code` is an error code such as `bad-name`, and `problem` the response body."""
+    """This is the base exception. `code` is an error code such as `bad-name`, and `problem` is the
+    response body."""
 
     def __init__(self, code: str, detail: str, status: int = 0, problem: dict[str, Any] | None = None):
         super().__init__(code, detail)
@@ -30,4 +31,4 @@ class LockLost(GavelError):
 
 
 class Cancelled(GavelError):
-    """Internal: the caller cancelled the request."""
+    """The caller cancelled the request. This exception is internal."""

@@ -1,4 +1,4 @@
-"""A lock that is held."""
+"""Implements a held lock."""
 import contextlib
 import math
 import os
@@ -20,7 +20,7 @@ OnLost = Literal['exit'] | Callable[[LockLost], object] | None
 
 @dataclass(frozen=True, kw_only=True)
 class LockOptions:
-    """As Gavel.lock() describes them."""
+    """Gavel.lock() describes these options."""
     timeout: float | None = None
     ttl: float | None = None
     shared: bool = False
@@ -41,7 +41,7 @@ class LockOptions:
 
 
 class Lock:
-    """A held lock. It is thread-safe. `with` releases it, and raises LockLost if it was lost."""
+    """Represents a held lock. It is thread-safe. `with` releases it, and raises LockLost if it was lost."""
 
     def __init__(self, members: Members, session: Session, names: list[str], token: int,
                  options: LockOptions) -> None:
@@ -77,12 +77,12 @@ class Lock:
         if self.session.is_inherited():
             raise LockLost('lock-lost', 'a forked child does not hold the locks of its parent')
         with self.session.changed:
-            self._judge()
+            self._check_deadlines()
             if self._why or self._is_released:
                 raise self._loss()
 
     def confirm(self) -> None:
-        """Like check(), but also verifies the fencing token with the cluster."""
+        """Works like check(), but also verifies the fencing token with the cluster."""
         for name in self.names:
             self.check()
             target = f'/v1/locks/{quote(name)}?token={self.token}&session={self.session.id}'
@@ -100,17 +100,17 @@ class Lock:
         if self.session.is_inherited():
             return True
         with self.session.changed:
-            self._judge()
+            self._check_deadlines()
             if self._is_released:
                 return not self._why
             self._is_released = True
-        # The end of a session tells only whether it had any lock left.
+        # Closing a session reports only whether it still held any lock.
         if self._has_own_session and len(self.names) == 1:
             was_held = self.session.close()
         else:
             try:
                 was_held = self.session.release(self.names, self.token)
-            finally:  # After a Ctrl-C the keep-alives would else hold it for ever.
+            finally:  # Otherwise the keep-alives would hold the lock forever after a Ctrl-C.
                 self.session.forget(self.names)
                 if self._has_own_session:
                     self.session.close()
@@ -121,7 +121,7 @@ class Lock:
         """Calls `listener` once, on another thread, when the lock is lost or if it already is."""
         with self.session.changed:
             self._listeners.append(listener)
-            self._tell_listeners()
+            self._notify_listeners()
 
     def guard(self) -> str:
         """Returns the `Gavel-Lock` header value that makes a write conditional on this lock."""
@@ -129,7 +129,7 @@ class Lock:
 
     @contextlib.contextmanager
     def heeding_refusals(self) -> Iterator[None]:
-        """Around a request that shows the token."""
+        """Marks the lock as lost if the cluster rejects its fencing token within the block."""
         try:
             yield
         except LockLost:
@@ -138,26 +138,28 @@ class Lock:
             raise
 
     def lose(self, why: str, left: float) -> None:
-        """For its session, with `changed` held. `left`: the part of the TTL in which work has to stop."""
+        """Marks the lock as lost. The work has the fraction `left` of the TTL to stop. The caller must
+        hold `session.changed`."""
         if self._why or self._is_released:
             return
         self._why = why
         if self._on_lost == 'exit':
             self._exits_at = time.monotonic() + min(left, EXIT - LOST) * self.session.ttl
         self.lost.set()
-        self._tell_listeners()
+        self._notify_listeners()
         self.session.changed.notify_all()
 
     def tend(self) -> float:
-        """Likewise. Gives the seconds until it is due again."""
+        """Checks the deadlines, and returns the seconds until the next one. The caller must hold
+        `session.changed`."""
         if self._is_released:
             return math.inf
-        self._judge()
+        self._check_deadlines()
         if time.monotonic() >= self._exits_at:
             os._exit(EXIT_LOCK_LOST)
         return min(self._ends_at, self._exits_at) - time.monotonic()
 
-    def _judge(self) -> None:
+    def _check_deadlines(self) -> None:
         if self.session.age() >= LOST:
             self.session.judge()
         if time.monotonic() >= self._ends_at:
@@ -165,7 +167,7 @@ class Lock:
             self.lose('the lock was held for longer than hold_at_most', EXIT - self.session.age())
             self.session.give_up()
 
-    def _tell_listeners(self) -> None:
+    def _notify_listeners(self) -> None:
         while self._why and self._listeners:
             threading.Thread(target=self._listeners.pop(), args=(self._loss(),), daemon=True).start()
 

@@ -1,4 +1,4 @@
-"""The cluster as one server: any member answers anything, so the next is asked when one does not."""
+"""Presents the cluster as one server: any member can serve a request, so a failed one goes to the next."""
 import contextlib
 import copy
 import http.client
@@ -22,9 +22,9 @@ from .errors import Cancelled, Conflict, GavelError, LockLost, Unavailable
 OWN_SOCKET = '/run/gavel/gaveld.sock'
 PATIENCE = 15.0
 ATTEMPT = 5.0
-# Proxies cut a silent request after 30 to 60 s.
+# Proxies close an idle request after 30 to 60 s.
 LONGEST_WAIT = 25.0
-_PASSING = {408, 429, 502, 503, 504}
+_RETRYABLE = {408, 429, 502, 503, 504}
 _KINDS = {'precondition-failed': Conflict, 'stale-token': LockLost}
 _sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
 
@@ -41,7 +41,7 @@ if hasattr(os, 'register_at_fork'):
 
 
 class Stop:
-    """Ends, from another thread, a request that is under way and all later ones."""
+    """Lets another thread cancel the current request and all later ones."""
 
     def __init__(self) -> None:
         self.event = threading.Event()
@@ -53,7 +53,7 @@ class Stop:
         self.interrupt()
 
     def interrupt(self) -> None:
-        """Only the request under way, which then counts as a broken connection."""
+        """Aborts only the current request, as a broken connection would."""
         with self._mutex, contextlib.suppress(OSError):
             if self._socket:
                 socket.socket.shutdown(self._socket, socket.SHUT_RDWR)
@@ -80,11 +80,13 @@ class Request:
     target: str
     body: bytes | None = None
     headers: dict[str, str] = field(default_factory=dict)
-    attempts: int = 0  # That may have reached a member.
-    rejections: int = 0  # The attempts that certainly were not executed.
-    took: float = 0  # The attempt that was answered.
-    is_taken_back: bool = False  # If it is cancelled. Through another member that could come first.
-    revision: int = 0  # The Gavel-Revision of the latest response.
+    attempts: int = 0  # This many attempts may have reached a member.
+    rejections: int = 0  # This many attempts certainly were not executed.
+    took: float = 0  # This is the duration of the attempt that got a response.
+    # If cancelled, the request is withdrawn at the same member. A withdrawal through another member could
+    # overtake it.
+    is_taken_back: bool = False
+    revision: int = 0  # This is the Gavel-Revision of the latest response.
 
 
 def with_json(method: str, target: str, document: object) -> Request:
@@ -109,7 +111,7 @@ class Answer:
 class Endpoint:
     url: str
     scheme: str
-    host: str  # The path of a Unix socket.
+    host: str  # For a Unix socket, this is its path.
     port: int
 
     @staticmethod
@@ -128,7 +130,7 @@ class Endpoint:
 
 
 class Members:
-    """For any number of threads: each request has a connection to itself."""
+    """Sends requests to the members. It is thread-safe, because each request has its own connection."""
 
     def __init__(self, endpoints: str | Sequence[str] | None, token_file: str | None, ca: str | None,
                  cert: str | None, cert_key: str | None) -> None:
@@ -136,7 +138,7 @@ class Members:
         self._token_file = token_file or environment('GAVEL_TOKEN_FILE')
         self._ca, self._cert = ca or environment('GAVEL_CA'), cert or environment('GAVEL_CERT')
         self._cert_key = cert_key or (None if cert else environment('GAVEL_CERT_KEY'))
-        # They are read again and again, and the program may change its directory.
+        # The files are read repeatedly, and the program may change its directory.
         self._token_file, self._ca, self._cert, self._cert_key = (
             path and os.path.abspath(path)
             for path in (self._token_file, self._ca, self._cert, self._cert_key))
@@ -154,37 +156,39 @@ class Members:
             raise ValueError('no endpoints were given')
         if self._token_file and not all(each.is_private() for each in self.endpoints):
             raise ValueError('an access token requires an https://, unix: or loopback endpoint')
-        self.revision = 0  # The highest Gavel-Revision received. A race may leave it lower, which is safe.
-        self._present = 0
+        # This is the highest Gavel-Revision received. A race may leave it lower, which is safe.
+        self.revision = 0
+        self._current = 0
         self._idle: list[list[tuple[http.client.HTTPConnection, float]]] = [[] for _ in self.endpoints]
 
     def apart(self) -> 'Members':
-        """With connections of its own. No other request moves it on to a member that it has just left."""
+        """Returns a copy with separate connections. Other requests cannot move the copy back to a member
+        that it has just left."""
         own = copy.copy(self)
         own._idle = [[] for _ in self.endpoints]
         return own
 
     def call(self, request: Request, patience: float = PATIENCE, limit: float = ATTEMPT,
              stop: Stop | None = None) -> Answer:
-        """Repeats what may pass, until the patience is used up."""
+        """Retries after transient errors. `patience` limits the whole call, and `limit` each attempt."""
         stop = stop or Stop()
         end, pause = time.monotonic() + patience, 0.05
-        told: Unavailable | None = None
+        best: Unavailable | None = None
         while True:
             for _ in self.endpoints:
                 try:
                     return self.attempt(request, max(min(limit, end - time.monotonic()), 0.05), stop)
                 except Unavailable as failure:
-                    # A member's word says more than a closed port.
-                    told = failure if failure.status or not (told and told.status) else told
+                    # An error from a member is more informative than a connection failure.
+                    best = failure if failure.status or not (best and best.status) else best
                     if time.monotonic() >= end:
-                        raise told from None
+                        raise best from None
             stop.pause(min(pause, end - time.monotonic()))
             pause = min(2 * pause, 1)
 
     def attempt(self, request: Request, limit: float, stop: Stop) -> Answer:
-        """At one member. The next attempt goes to another if this one is Unavailable."""
-        at = self._present
+        """Sends the request to one member. After Unavailable, the next attempt goes to another."""
+        at = self._current
         headers = {**request.headers, **self._authorization()}
         try:
             answer = self._exchange(at, request, headers, limit, stop)
@@ -193,20 +197,20 @@ class Members:
                 self.revision = max(self.revision, request.revision)
             if answer.is_rejection():
                 request.rejections += 1
-            answer = _judged(answer, self.endpoints[at])
-            if answer.headers['Gavel-Leader'] == 'none':  # If it is cut off, it tells a watch of nothing.
-                self._present = (at + 1) % len(self.endpoints)
+            answer = _check_response(answer, self.endpoints[at])
+            if answer.headers['Gavel-Leader'] == 'none':  # A member without a leader sends no watch events.
+                self._current = (at + 1) % len(self.endpoints)
             return answer
         except (OSError, http.client.HTTPException) as error:
-            # A frozen member would else get every request of a caller who gives up early.
+            # A stalled member would otherwise get every request of a caller that gives up early.
             if not request.is_taken_back:
-                self._present = (at + 1) % len(self.endpoints)
+                self._current = (at + 1) % len(self.endpoints)
             stop.pause(0)
             self._drop(self._idle[at])
             failure = Unavailable('unreachable', f'{self.endpoints[at].url}: {error!r}')
         except Unavailable as error:
             failure = error
-        self._present = (at + 1) % len(self.endpoints)
+        self._current = (at + 1) % len(self.endpoints)
         raise failure
 
     def close(self) -> None:
@@ -228,7 +232,7 @@ class Members:
         try:
             connection.sock.settimeout(limit)
             with stop.watching(connection.sock):
-                # A member refuses a body that is far too large before it has all of it.
+                # A member rejects a body that is far too large before it has received all of it.
                 with contextlib.suppress(ConnectionError):
                     connection.request(request.method, request.target, request.body, headers)
                 response = connection.getresponse()
@@ -274,7 +278,7 @@ class Members:
         return connection
 
     def _tls(self) -> ssl.SSLContext:
-        """The files are read for each connection, so a held lock outlives their renewal."""
+        """Reads the files for each connection, so they can be rotated while a lock is held."""
         try:
             context = ssl.create_default_context(cafile=self._ca)
             if self._cert:
@@ -299,17 +303,17 @@ class Members:
 
 
 def _is_open(idle: socket.socket) -> bool:
-    """A request into one that the member has closed would count as one that may have been done."""
+    """A request on a connection that the member has closed would count as possibly executed."""
     if idle.fileno() < 0:
         return False
-    # The default one needs a descriptor, and a process that has none left must keep its locks.
+    # The default selector needs a file descriptor, and a process that has none left must keep its locks.
     with getattr(selectors, 'PollSelector', selectors.SelectSelector)() as selector:
         selector.register(idle, selectors.EVENT_READ)
         return not selector.select(0)
 
 
-def _judged(answer: Answer, endpoint: Endpoint) -> Answer:
-    # Another server's 404 must not pass for a missing key, nor its 200 for a keep-alive.
+def _check_response(answer: Answer, endpoint: Endpoint) -> Answer:
+    # Another server's 404 must not be mistaken for a missing key, nor its 200 for a keep-alive.
     if 'Gavel-Revision' not in answer.headers:
         raise Unavailable(f'http-{answer.status}', f'{endpoint.url} responded, but is not a Gavel member')
     if answer.status < 300:
@@ -318,5 +322,5 @@ def _judged(answer: Answer, endpoint: Endpoint) -> Answer:
     with contextlib.suppress(ValueError, TypeError):
         problem = dict(answer.json())
     code = problem.get('code', f'http-{answer.status}')
-    kind = Unavailable if answer.status in _PASSING else _KINDS.get(code, GavelError)
+    kind = Unavailable if answer.status in _RETRYABLE else _KINDS.get(code, GavelError)
     raise kind(code, problem.get('detail', ''), answer.status, problem)

@@ -1,4 +1,4 @@
-"""Exactly-once writes with sequenced idempotency keys."""
+"""Makes each write execute exactly once, with sequenced idempotency keys."""
 import contextlib
 import os
 import secrets
@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from .errors import GavelError, Unavailable
 from .members import ATTEMPT, PATIENCE, Answer, Members, Request, Stop
 
-# The limit of one attempt to learn the outcome of an abandoned write. There is time for two.
+# This limits one attempt to learn the outcome of an abandoned write. There is time for two.
 UNDO_ATTEMPT = 1.5
 
 
@@ -30,7 +30,7 @@ class _ClientId:
 
 
 class Sequencer:
-    """Sends each write under a client id that has no other write open. Any thread may use it."""
+    """Sends each write under a client id that has no other write in flight. It is thread-safe."""
 
     def __init__(self, members: Members, clock: Callable[[], float]) -> None:
         self._members, self._clock = members, clock
@@ -38,9 +38,10 @@ class Sequencer:
 
     def write(self, request: Request, patience: float = PATIENCE, limit: float = ATTEMPT,
               stop: Stop | None = None, undo: Callable[[Answer], object] | None = None) -> Answer:
-        """As Members.call(), but the cluster executes the request at most once.
+        """Works like Members.call(), but the cluster executes the request at most once.
 
-        If the call fails and an attempt may have been executed, it is repeated and `undo` gets the response.
+        If the call fails after an attempt that may have been executed, it is retried and `undo` gets the
+        response.
         """
         client = self._borrow()
         try:

@@ -1,4 +1,4 @@
-"""A client's life in the cluster, and what it may believe of it."""
+"""Implements sessions, their keep-alives and the detection of lost locks."""
 import contextlib
 import logging
 import math
@@ -17,14 +17,14 @@ from .members import ATTEMPT, Answer, Members, Request, Stop, with_json
 
 log = logging.getLogger('gavel')
 Stamp = tuple[float, float]
-# Parts of the TTL, counted from when the last confirmed keep-alive was sent.
+# These fractions of the TTL are measured from when the last confirmed keep-alive was sent.
 DUE, JEOPARDY, LOST, EXIT = 1 / 3, 1 / 2, 3 / 4, 9 / 10
 TTL = 15.0
 TIDY_PATIENCE = 2.0
 
 
 def clock_of_sleep() -> float:
-    """It runs on while the machine is suspended."""
+    """Returns the seconds of a clock that advances while the machine is suspended."""
     return time.clock_gettime(time.CLOCK_BOOTTIME) if hasattr(time, 'CLOCK_BOOTTIME') else time.time()
 
 
@@ -45,7 +45,7 @@ def _attempt_limit(ttl: float) -> float:
 
 
 class HeldLock(Protocol):
-    """The part of a Lock that its session uses."""
+    """Declares the part of a Lock that its session uses."""
     names: list[str]
     token: int
 
@@ -57,7 +57,8 @@ class HeldLock(Protocol):
 
 
 class Session:
-    """A session. One thread sends keep-alives until close(), and another reports lost locks."""
+    """Owns locks and ephemeral keys. One thread sends keep-alives until close(), and another reports lost
+    locks."""
 
     def __init__(self, context: Context, id: str, ttl: float, is_of_one_lock: bool, confirmed: Stamp,
                  round_trip: float) -> None:
@@ -66,14 +67,14 @@ class Session:
         self.id, self.ttl, self._pid = id, ttl, os.getpid()
         self._members, self._clock = context.members, context.clock
         self.is_of_one_lock = is_of_one_lock
-        self.changed = threading.Condition()  # Guards all that follows.
+        self.changed = threading.Condition()  # This guards all fields below.
         self._confirmed = confirmed
-        self.is_over = False  # The cluster has said so.
+        self.is_over = False  # The session was closed, or the cluster reported that it is gone.
         self._is_closed = False
-        self._claims: dict[str, HeldLock | Stop] = {}  # A Stop: its acquire is under way.
-        self._released: dict[str, int] = {}  # An acquire may still be answered with these tokens.
+        self._claims: dict[str, HeldLock | Stop] = {}  # A Stop marks an acquire in progress.
+        self._released: dict[str, int] = {}  # An acquire may still receive these tokens.
         self._keeping = Stop()
-        self._round_trip = round_trip  # Of its opening, and then of the last keep-alive.
+        self._round_trip = round_trip  # This is measured at the opening and at each keep-alive.
 
     def start(self) -> None:
         for work in (self._keep_alive, self._watch):
@@ -98,31 +99,32 @@ class Session:
             self._is_closed = True
             self._end('the session was closed')
         self._keeping.set()
-        return self._tidy(Request('DELETE', f'/v1/sessions/{self.id}')) is not False
+        return self._clean_up(Request('DELETE', f'/v1/sessions/{self.id}')) is not False
 
     def is_inherited(self) -> bool:
         return os.getpid() != self._pid
 
     def age(self) -> float:
-        """As a part of the TTL."""
+        """Returns the age of the lease as a fraction of the TTL."""
         return max(now - then for now, then in zip(self._now(), self._confirmed)) / self.ttl
 
     def judge(self) -> None:
-        """Whoever reads or renews the lease does this first, so a loss that nobody saw still counts."""
+        """Marks the locks as lost if the lease is too old. It runs before every read or renewal of the
+        lease, so an unobserved loss still counts."""
         with self.changed:
             if (age := self.age()) >= LOST:
                 for lock in self._locks():
                     lock.lose(f'no keep-alive was confirmed for {age * self.ttl:.1f} s', EXIT - age)
 
     def await_freshness(self, end: float, stop: Stop) -> bool:
-        """With `changed` held. False: it is over, or the time is."""
+        """Returns False if the session is gone or the time has run out. The caller must hold `changed`."""
         while not self.is_over and self.age() >= JEOPARDY and time.monotonic() < end:
             stop.pause(0)
             self.changed.wait(0.05)
         return not self.is_over and self.age() < JEOPARDY
 
     def give_up(self) -> None:
-        """It lapses, though a program that hangs never closes it."""
+        """Stops the keep-alives, so that the session expires even if the program hangs."""
         self._keeping.set()
 
     @contextlib.contextmanager
@@ -152,29 +154,30 @@ class Session:
         return token <= self._released.get(name, 0)
 
     def release(self, names: list[str], token: int) -> bool:
-        """The token keeps a late request off the next hold. False: one was not held."""
+        """Returns False if a lock was not held. The token keeps a delayed request from releasing the next
+        hold."""
         with self.changed:
-            self._note_released(dict.fromkeys(names, token))
+            self._record_released(dict.fromkeys(names, token))
         were_held = True
         for name in names:
             target = f'/v1/locks/{quote(name)}?session={self.id}&token={token}'
-            if (was_held := self._tidy(Request('DELETE', target))) is None:
-                break  # The next keep-alive finds the rest.
+            if (was_held := self._clean_up(Request('DELETE', target))) is None:
+                break  # The next keep-alive finds the remaining locks.
             were_held = were_held and was_held
         return were_held
 
-    def _note_released(self, tokens: dict[str, int]) -> None:
-        """The answer to a keep-alive may be late, and tell of a hold before the last one."""
+    def _record_released(self, tokens: dict[str, int]) -> None:
+        """Keeps the highest token, because a late keep-alive response may report an earlier hold."""
         for name, token in tokens.items():
             self._released[name] = max(token, self._released.get(name, 0))
 
     def tidying(self) -> tuple[float, float]:
-        """The patience of a release, and the limit of an attempt. A new connection takes four round trips."""
+        """Returns the total and per-attempt limits of a release. A new connection takes four round trips."""
         limit = min(max(TIDY_PATIENCE / 3, 5 * self._round_trip), ATTEMPT)
         return 3 * limit, limit
 
-    def _tidy(self, request: Request) -> bool | None:
-        """False: the first attempt found nothing to let go of. None: no member has answered."""
+    def _clean_up(self, request: Request) -> bool | None:
+        """Returns False if the first attempt found nothing to release, and None if no member responded."""
         try:
             self._members.call(request, *self.tidying())
         except GavelError as error:
@@ -203,7 +206,7 @@ class Session:
     def _keep_alive(self) -> None:
         with contextlib.suppress(Cancelled), contextlib.closing(self._members.apart()) as members:
             while not self.is_over:
-                # A pause does not count the time that the machine sleeps.
+                # A timer does not advance while the machine is suspended.
                 self._keeping.pause(min((DUE - self.age()) * self.ttl, 1))
                 if self.age() >= DUE and not self._renew(members):
                     self._keeping.pause(min(self.ttl / 60, 0.5))
@@ -223,7 +226,7 @@ class Session:
             return False
         with self.changed:
             self.judge()
-            strays = self._compare(answer) if 'held' in answer else {}
+            strays = self._reconcile(answer) if 'held' in answer else {}
             self._confirmed, self._round_trip = sent, request.took
             self.changed.notify_all()
         if strays and not self.is_of_one_lock:
@@ -231,25 +234,25 @@ class Session:
                              daemon=True).start()
         return True
 
-    def _compare(self, answer: dict[str, Any]) -> dict[str, int]:
-        """Gives the holds that nobody here knows of: a request that was given up may yet be executed."""
+    def _reconcile(self, answer: dict[str, Any]) -> dict[str, int]:
+        """Returns the holds that have no local claim. An abandoned request may have been executed."""
         held = {each['name']: each['token'] for each in answer['held']}
         is_whole = len(held) == answer['held_count']
         for name, claim in self._claims.items():
             if isinstance(claim, Stop):
                 if name in held:
-                    claim.interrupt()  # The member at which it waits may be frozen.
+                    claim.interrupt()  # The member at which it waits may have stalled.
             elif is_whole and answer['revision'] >= claim.token and held.get(name) != claim.token:
                 claim.lose(f'{name} was revoked', EXIT - self.age())
         strays = {name: token for name, token in held.items() if name not in self._claims}
         self._released = {
             name: token for name, token in self._released.items()
             if name in held or name in self._claims or not is_whole or answer['revision'] < token}
-        self._note_released(strays)
+        self._record_released(strays)
         return strays
 
     def _watch(self) -> None:
-        """It does nothing that can block, so a name server that hangs delays no loss."""
+        """Detects lost locks. It never blocks, so a hanging DNS server cannot delay that."""
         was_in_jeopardy = False
         with self.changed:
             while not self._is_closed or any(lock.tend() < math.inf for lock in self._locks()):
@@ -265,10 +268,10 @@ class Session:
 
 def opened(context: Context, ttl: float, lock_delay: float, is_of_one_lock: bool, patience: float,
            stop: Stop) -> Session:
-    wish = {'name': session_name(), 'ttl': duration(ttl), 'lock_delay': duration(lock_delay),
+    body = {'name': session_name(), 'ttl': duration(ttl), 'lock_delay': duration(lock_delay),
             'ends_with_locks': is_of_one_lock}
-    request = with_json('POST', '/v1/sessions', wish)
-    began = _stamp(context.clock)  # A repeat gets the session of the first attempt.
+    request = with_json('POST', '/v1/sessions', body)
+    began = _stamp(context.clock)  # A retry gets the session of the first attempt.
     answer = context.sequencer.write(request, patience, _opening_limit(context, ttl, patience), stop)
     return _started(Session(context, answer.json()['id'], ttl, is_of_one_lock, began, request.took))
 
@@ -276,7 +279,7 @@ def opened(context: Context, ttl: float, lock_delay: float, is_of_one_lock: bool
 def opened_by_acquire(context: Context, request: Request, ttl: float, patience: float,
                       stop: Stop) -> tuple[Session, int]:
     """Sends an acquire that opens its own session. Returns that session and the token."""
-    began = _stamp(context.clock)  # A repeat gets the session of the first attempt.
+    began = _stamp(context.clock)  # A retry gets the session of the first attempt.
 
     def session_of(grant: Answer) -> Session:
         return Session(context, grant.json()['session'], ttl, True, began, request.took)

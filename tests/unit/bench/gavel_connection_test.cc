@@ -16,7 +16,7 @@ using testing::MatchesRegex;
 using testing::Not;
 using testing::StartsWith;
 
-// Two members on loopback whose requests and responses the test handles one by one.
+// Provides two members on loopback whose requests and responses the test handles one by one.
 class ScriptedMembers : public testing::Test {
 protected:
     using Tcp = boost::asio::ip::tcp;

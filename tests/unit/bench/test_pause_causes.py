@@ -1,4 +1,4 @@
-"""bench/causes.py on made-up records of perf."""
+"""Tests bench/causes.py with synthetic perf records."""
 import importlib
 import sys
 import unittest
@@ -24,7 +24,7 @@ def call(name: str, thread: int, begin: float, end: float, which: str = 'fdatasy
 
 
 def shares(*lines: str) -> Any:
-    """Of an answer that takes from 10 to 30 ms."""
+    """Returns the shares of a response that lasts from 10 to 30 ms."""
     return causes.Trace(lines, majority=2).shares_of((7.010, 7.030))
 
 

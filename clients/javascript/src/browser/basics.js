@@ -1,7 +1,7 @@
-// A browser's clocks and connections.
+// This module provides a browser's clocks and connections.
 
-import {Answer} from '../members.js';
-import {noteRoundTrip, turn} from './turns.js';
+import {MemberResponse} from '../members.js';
+import {recordRoundTrip, turn} from './turns.js';
 
 /** @import {Basics, Settings, Transport} from '../platform.js' */
 
@@ -21,7 +21,7 @@ function transport(settings) {
             const response = await fetch(url + target, {
                 method, body: /** @type {BodyInit | undefined} */ (body), signal, cache: 'no-store',
                 redirect: 'error', headers: {...headers, ...authorization(settings)}});
-            if (!waits) noteRoundTrip(performance.now() - began);
+            if (!waits) recordRoundTrip(performance.now() - began);
             const pieces = [], reader = response.body?.getReader();
             while (reader) {
                 onProgress();
@@ -35,10 +35,10 @@ function transport(settings) {
                 whole.set(piece, at);
                 at += piece.length;
             }
-            return new Answer(response.status, (name) => response.headers.get(name) ?? '', whole);
+            return new MemberResponse(response.status, (name) => response.headers.get(name) ?? '', whole);
         },
         close() {},
         turn,
-        noteRoundTrip,
+        recordRoundTrip,
     };
 }

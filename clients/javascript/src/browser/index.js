@@ -1,11 +1,11 @@
-// The package as browsers and their bundlers load it. Nothing that it imports knows Node.
+// This is the entry point for browsers and bundlers. Nothing that it imports depends on Node.
 
 /* global Worker */
 
 import {Client} from '../client.js';
 import {parseEndpoints} from '../endpoints.js';
 import {keeper} from '../keeper.js';
-import {Keepers} from '../keepers.js';
+import {KeeperChannel} from '../channel.js';
 import {after} from '../waiting.js';
 import {authorization, basics} from './basics.js';
 
@@ -18,42 +18,42 @@ export {Conflict, GavelError, LockLost, LockTimeout, Unavailable} from '../error
 const TTL_WITHOUT_WORKER = 180_000;
 const STARTING = 10_000;
 
-/** @type {Promise<Keepers> | undefined} */
+/** @type {Promise<KeeperChannel> | undefined} */
 let started;
-/** @type {Promise<unknown> | undefined} A page that was left may come back, and opens no session until then. */
+/** @type {Promise<unknown> | undefined} An unloaded page may be restored, and opens no session until then. */
 let shown;
 
-/** @returns {Promise<Keepers>} */
+/** @returns {Promise<KeeperChannel>} */
 function startWorker() {
     return new Promise((resolve, reject) => {
-        // Bundlers know a worker by this very form.
+        // Bundlers recognise a worker only in exactly this form.
         const worker = new Worker(new URL('./worker.js', import.meta.url), {type: 'module'});
-        const keepers = new Keepers((key, order) => worker.postMessage({now: performance.now(), key, order}));
+        const channel = new KeeperChannel((key, order) => worker.postMessage({now: performance.now(), key, order}));
         const fail = () => {
             worker.terminate();
             reject(new Error('the keep-alive worker failed'));
-            keepers.fail();
+            channel.fail();
         };
         const timer = after(STARTING, fail);
         worker.onerror = fail;
-        worker.onmessage = ({data: {isReady, key, news}}) => {
+        worker.onmessage = ({data: {isReady, key, event}}) => {
             worker.postMessage({now: performance.now()});
-            if (!isReady) return keepers.hear(key, news);
+            if (!isReady) return channel.dispatch(key, event);
             clearTimeout(timer);
             worker.onerror = () => {
                 started = undefined;
                 fail();
             };
-            resolve(keepers);
+            resolve(channel);
         };
     });
 }
 
 function withoutWorker() {
-    const obey = keeper(basics, (key, news) => queueMicrotask(() => keepers.hear(key, news)));
-    /** @type {Keepers} */
-    const keepers = new Keepers(obey, TTL_WITHOUT_WORKER);
-    return keepers;
+    const handle = keeper(basics, (key, event) => queueMicrotask(() => channel.dispatch(key, event)));
+    /** @type {KeeperChannel} */
+    const channel = new KeeperChannel(handle, TTL_WITHOUT_WORKER);
+    return channel;
 }
 
 /** @param {ClientOptions} options */
@@ -68,12 +68,12 @@ function settings({endpoints, token, tokenFile, ca, cert, certKey}) {
 }
 
 /** @param {Settings} settings @param {string} target @param {() => void} before */
-function postAtLeaving(settings, target, before) {
+function postOnUnload(settings, target, before) {
     const leave = () => {
         shown ??= new Promise((resolve) => globalThis.addEventListener('pageshow', resolve, {once: true}))
             .then(() => shown = undefined);
         before();
-        // No time is left to find out which member lives.
+        // There is no time to find out which member is reachable.
         for (const {url} of settings.endpoints) {
             if ('keepalive' in Request.prototype) {
                 fetch(url + target, {method: 'POST', keepalive: true, headers: authorization(settings)})
@@ -92,13 +92,13 @@ const platform = {
     ...basics,
     settings,
     name: () => `page of ${globalThis.location?.host}`,
-    // randomUUID() is missing from pages that come without TLS.
+    // randomUUID() is unavailable on pages that are served without TLS.
     randomId: () => [...crypto.getRandomValues(new Uint32Array(4))].map((each) => each.toString(16).padStart(8, '0')).join(''),
-    async keepers() {
+    async channel() {
         await shown;
         return started ??= startWorker().catch(withoutWorker);
     },
-    postAtLeaving,
+    postOnUnload,
 };
 
 export class Gavel extends Client {

@@ -1,5 +1,5 @@
-// Browsers allow six connections to a host, and keep-alives must find one. So requests that wait take turns.
-// A request may be cut at any time: a waiter keeps its place in the queue, and a watch its position.
+// Browsers allow six connections to a host, and keep-alives need one of them, so long-running requests take turns. A
+// request may be aborted at any time: a waiter keeps its place in the queue, and a watch its position.
 
 import {after, onAbort} from '../waiting.js';
 
@@ -9,15 +9,18 @@ const AT_ONCE = 3;
 const SHORTEST_TURN = 1000;
 
 /** @type {(() => void)[]} */
-const line = [];
-/** @type {Set<AbortController>} Turns that have lasted long enough, the oldest first. */
-const ripe = new Set();
-let running = 0;  // Those that were cut count until they have ended.
+const queue = [];
+/** @type {Set<AbortController>} These turns have lasted long enough to be aborted. The oldest comes first. */
+const preemptible = new Set();
+let running = 0;  // An aborted turn counts until it has ended.
 let ending = 0;
 let length = SHORTEST_TURN;
 
-/** On a slow line a turn has to be longer, or no request would arrive. @param {number} ms */
-export function noteRoundTrip(ms) {
+/**
+ * On a slow network a turn must be longer, or no request would arrive.
+ * @param {number} ms
+ */
+export function recordRoundTrip(ms) {
     length = Math.min(Math.max(SHORTEST_TURN, 4 * ms), 10 * SHORTEST_TURN);
 }
 
@@ -26,11 +29,11 @@ export function turn(isUrgent, signal) {
     return new Promise((resolve, reject) => {
         const begin = () => {
             forget();
-            resolve(begun());
+            resolve(startTurn());
         };
-        line.splice(isUrgent ? 0 : line.length, 0, begin);
+        queue.splice(isUrgent ? 0 : queue.length, 0, begin);
         const forget = onAbort(signal, () => {
-            line.splice(line.indexOf(begin), 1);
+            queue.splice(queue.indexOf(begin), 1);
             reject(signal.reason);
         });
         advance();
@@ -38,28 +41,28 @@ export function turn(isUrgent, signal) {
 }
 
 /** @returns {Turn} */
-function begun() {
-    const cut = new AbortController();
+function startTurn() {
+    const turnAbort = new AbortController();
     const timer = after(length, () => {
-        ripe.add(cut);
+        preemptible.add(turnAbort);
         advance();
     });
     running++;
-    return {signal: cut.signal, end() {
+    return {signal: turnAbort.signal, end() {
         clearTimeout(timer);
-        ripe.delete(cut);
+        preemptible.delete(turnAbort);
         running--;
-        if (cut.signal.aborted) ending--;
+        if (turnAbort.signal.aborted) ending--;
         advance();
     }};
 }
 
 function advance() {
-    while (running < AT_ONCE && line.length > 0) line.shift()?.();
-    for (const cut of ripe) {
-        if (ending >= line.length) return;
-        ripe.delete(cut);
+    while (running < AT_ONCE && queue.length > 0) queue.shift()?.();
+    for (const turnAbort of preemptible) {
+        if (ending >= queue.length) return;
+        preemptible.delete(turnAbort);
         ending++;
-        cut.abort();
+        turnAbort.abort();
     }
 }

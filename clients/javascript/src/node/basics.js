@@ -1,4 +1,4 @@
-// Node's clocks and connections.
+// This module provides Node's clocks and connections.
 
 import dns from 'node:dns';
 import {existsSync, readFileSync} from 'node:fs';
@@ -10,8 +10,8 @@ import tls from 'node:tls';
 
 import {isToken} from '../endpoints.js';
 import {GavelError} from '../errors.js';
-import {Answer, LONGEST_WAIT} from '../members.js';
-import {idlyAfter, onAbort} from '../waiting.js';
+import {MemberResponse, LONGEST_WAIT} from '../members.js';
+import {afterUnref, onAbort} from '../waiting.js';
 
 /** @import {Basics, Settings, Transport} from '../platform.js' */
 
@@ -28,12 +28,12 @@ export const basics = {
 
 /** @param {Settings} settings @returns {Transport} */
 function transport(settings) {
-    // Node does not stay for the idle connections of an agent.
+    // The idle connections of an agent do not keep Node running.
     const pool = {keepAlive: true, maxFreeSockets: 8, timeout: LONGEST_WAIT};
     const lookup = lookupBy(settings);
     const plain = new http.Agent(pool);
     const secure = Object.assign(new https.Agent(pool), {
-        // The files are read for each connection, so a held lock outlives their renewal.
+        // The files are read for each connection, so they can be rotated while a lock is held.
         createConnection: (/** @type {object} */ options) => tls.connect({...options, ...certificates(settings)}),
     });
     return {
@@ -51,7 +51,8 @@ function transport(settings) {
                 request.on('error', fail).on('close', onAbort(signal, () => fail(signal.reason)));
                 request.on('socket', (socket) => {
                     if (!socket.connecting) return;
-                    const timer = idlyAfter(CONNECTING, () => socket.connecting && fail(new Error('connection timed out')));
+                    const timer = afterUnref(CONNECTING,
+                                             () => socket.connecting && fail(new Error('connection timed out')));
                     request.on('close', () => clearTimeout(timer));
                 });
                 request.on('response', (response) => {
@@ -62,7 +63,8 @@ function transport(settings) {
                         pieces.push(piece);
                         onProgress();
                     }).on('end', () => {
-                        resolve(new Answer(response.statusCode ?? 0, header, new Uint8Array(Buffer.concat(pieces))));
+                        resolve(new MemberResponse(response.statusCode ?? 0, header,
+                                                   new Uint8Array(Buffer.concat(pieces))));
                     });
                 });
                 request.end(body);
@@ -76,8 +78,8 @@ function transport(settings) {
 }
 
 /**
- * A lookup queues behind the program's own work in Node's thread pool, which may outlast a lock. So the
- * last answer serves while the next is under way. The keeper gets the answers with the settings.
+ * A DNS lookup queues behind the program's own work in Node's thread pool, which may outlast a lock. The last result is
+ * therefore used while the next lookup runs. The keeper gets the results with the settings.
  * @param {Settings} settings @returns {import('node:net').LookupFunction}
  */
 function lookupBy(settings) {
@@ -112,7 +114,7 @@ function certificates({ca, cert, certKey}) {
 function authorization({token, tokenFile}) {
     if (tokenFile) {
         const saved = read(tokenFile);
-        // Editors and shells of Windows save a byte order mark, and some UTF-16.
+        // Editors and shells on Windows write a byte order mark, and some write UTF-16.
         if (saved[0] === 0xfe && saved.length % 2 === 0) saved.swap16();
         token = saved.toString(saved[0] === 0xff ? 'utf16le' : 'utf8').trim();
         if (!isToken(token)) throw new GavelError('bad-file', `${tokenFile} must contain only an access token, on one line`);

@@ -1,4 +1,4 @@
-// The package as Node loads it.
+// This is the entry point for Node.
 
 import {randomBytes} from 'node:crypto';
 import {closeSync, existsSync, openSync, readSync} from 'node:fs';
@@ -8,7 +8,7 @@ import {Worker, isMainThread} from 'node:worker_threads';
 
 import {Client} from '../client.js';
 import {parseEndpoints} from '../endpoints.js';
-import {Keepers} from '../keepers.js';
+import {KeeperChannel} from '../channel.js';
 import {basics} from './basics.js';
 
 export {Conflict, GavelError, LockLost, LockTimeout, Unavailable} from '../errors.js';
@@ -18,7 +18,7 @@ export {Conflict, GavelError, LockLost, LockTimeout, Unavailable} from '../error
 
 const OWN_SOCKET = '/run/gavel/gaveld.sock';
 
-/** @type {Promise<Keepers> | undefined} */
+/** @type {Promise<KeeperChannel> | undefined} */
 let started;
 
 // Node's generator keeps its state in the process, so clones from a snapshot would get the same values from it.
@@ -40,19 +40,19 @@ function overwriteFromKernel(bytes) {
     }
 }
 
-/** @returns {Promise<Keepers>} */
+/** @returns {Promise<KeeperChannel>} */
 function startWorker() {
     return new Promise((resolve, reject) => {
         // The program's own flags, such as --input-type, would keep the worker from starting.
         const worker = new Worker(new URL('./worker.js', import.meta.url), {execArgv: []});
-        const keepers = new Keepers((key, order) => worker.postMessage({key, order}));
+        const channel = new KeeperChannel((key, order) => worker.postMessage({key, order}));
         worker.on('error', reject).on('exit', () => {
             started = undefined;
-            keepers.fail();
-        }).on('message', ({isReady, key, news}) => {
-            if (!isReady) return keepers.hear(key, news);
+            channel.fail();
+        }).on('message', ({isReady, key, event}) => {
+            if (!isReady) return channel.dispatch(key, event);
             worker.unref();
-            resolve(keepers);
+            resolve(channel);
         });
     });
 }
@@ -64,7 +64,7 @@ function settings({endpoints, token, tokenFile, ca, cert, certKey}) {
     certKey ||= cert ? undefined : environment('GAVEL_CERT_KEY');
     cert ||= environment('GAVEL_CERT');
     ca ||= environment('GAVEL_CA');
-    // They are read again and again, and the program may change its directory.
+    // The files are read repeatedly, and the program may change its directory.
     [tokenFile, ca, cert, certKey] = [tokenFile, ca, cert, certKey].map((path) => path && absolute(path));
     const hasTls = Boolean(ca || cert);
     if (endpoints === undefined && environment('GAVEL_CLUSTER')) {
@@ -82,7 +82,7 @@ const platform = {
     settings,
     name: () => `${hostname()}:${process.pid}`,
     randomId,
-    keepers: () => started ??= startWorker(),
+    channel: () => started ??= startWorker(),
     exit: isMainThread ? (code) => process.exit(code) : undefined,
 };
 

@@ -1,4 +1,4 @@
-"""Three members of Gavel, etcd or Consul with access control, whose client may use only bench's names."""
+"""Starts three members of Gavel, etcd or Consul with access control. The client may use only its own keys."""
 import base64
 import json
 import os
@@ -17,8 +17,8 @@ untyped: Any = clusters
 MEMBERS = clusters.MEMBERS
 
 
-class Asked(untyped.Cluster):  # type: ignore[misc]
-    """With TLS the members check each other's certificates, and clients show a token."""
+class AccessCluster(untyped.Cluster):  # type: ignore[misc]
+    """Adds optional TLS and tokens to a cluster. With TLS, the members verify each other's certificates."""
     certs: Path | None = None
     authorization = ''
 
@@ -41,36 +41,36 @@ class Asked(untyped.Cluster):  # type: ignore[misc]
         with urllib.request.urlopen(request, timeout=5, context=context) as answer:
             return str(answer.read().decode())
 
-    def ask(self, i: int, method: str, target: str, body: object = None) -> Any:
+    def call(self, i: int, method: str, target: str, body: object = None) -> Any:
         return json.loads(self.fetch(i, method, target, body) or '{}')
 
-    def leads(self, i: int) -> bool:
+    def is_leader(self, i: int) -> bool:
         raise NotImplementedError
 
     def leader(self) -> int | None:
         for i in range(MEMBERS):
             with suppress(OSError):
-                if self.leads(i):
+                if self.is_leader(i):
                     return i
         return None
 
-    def admit(self) -> str:
-        """Gives the client its rights. Returns its Authorization; empty: it needs none."""
+    def grant_access(self) -> str:
+        """Grants the client its permissions. Returns its Authorization header, or '' if it needs none."""
         return ''
 
     def start(self) -> None:
         super().start()
         self.client_file = Path(self.folder) / 'authorization'
-        self.client_file.write_text(self.admit())
+        self.client_file.write_text(self.grant_access())
 
-    def to_reach(self) -> list[str]:
-        """Options of gavel-bench."""
+    def bench_options(self) -> list[str]:
+        """Returns the options with which gavel-bench connects to this cluster."""
         return [f'--backend={self.backend}', f'--endpoint={self.endpoints()[0]}',
                 f'--authorization-file={self.client_file}',
                 *([f'--ca={self.files(0)[0]}'] if self.certs else [])]
 
 
-class OpenGavel(Asked):
+class OpenGavel(AccessCluster):
     name = 'open'
     backend = 'gavel'
 
@@ -82,10 +82,10 @@ class OpenGavel(Asked):
         return list(untyped.Gavel.command(self, i))
 
     def answers(self, i: int) -> bool:
-        return bool(self.ask(i, 'GET', '/v1/status')['ready'])
+        return bool(self.call(i, 'GET', '/v1/status')['ready'])
 
-    def leads(self, i: int) -> bool:
-        return bool(self.ask(i, 'GET', '/v1/status')['role'] == 'leader')
+    def is_leader(self, i: int) -> bool:
+        return bool(self.call(i, 'GET', '/v1/status')['role'] == 'leader')
 
     def metrics(self) -> str:
         return self.fetch(self.leader() or 0, 'GET', '/metrics')
@@ -101,12 +101,12 @@ class GuardedGavel(OpenGavel):
         self.authorization = f'Bearer {token}'
         self.more = ['--require-access', f'--first-token-file={file}']
 
-    def admit(self) -> str:
+    def grant_access(self) -> str:
         rules = [{'config': 'bench/', 'allow': ['read', 'write']},
                  {'locks': 'bench/', 'allow': ['read', 'acquire']}]
-        self.ask(0, 'PUT', '/v1/access/policies/load', {'rules': rules})
-        self.ask(0, 'PUT', '/v1/access/identities/load', {'policies': ['load']})
-        return f'Bearer {self.ask(0, "POST", "/v1/access/tokens", {"identity": "load"})["token"]}'
+        self.call(0, 'PUT', '/v1/access/policies/load', {'rules': rules})
+        self.call(0, 'PUT', '/v1/access/identities/load', {'policies': ['load']})
+        return f'Bearer {self.call(0, "POST", "/v1/access/tokens", {"identity": "load"})["token"]}'
 
 
 class SecureGavel(GuardedGavel):
@@ -122,7 +122,7 @@ class SecureGavel(GuardedGavel):
                 f'--tls-cert={cert}', f'--tls-key={key}']
 
 
-class SecureEtcd(Asked):
+class SecureEtcd(AccessCluster):
     name = 'etcd'
 
     def __init__(self, folder: str, programs: Path) -> None:
@@ -137,27 +137,27 @@ class SecureEtcd(Asked):
                 '--auth-token-ttl=86400']
 
     def answers(self, i: int) -> bool:
-        return bool(self.ask(i, 'GET', '/health')['health'] == 'true')
+        return bool(self.call(i, 'GET', '/health')['health'] == 'true')
 
-    def leads(self, i: int) -> bool:
-        status = self.ask(i, 'POST', '/v3/maintenance/status', {})
+    def is_leader(self, i: int) -> bool:
+        status = self.call(i, 'POST', '/v3/maintenance/status', {})
         return bool(status.get('leader') == status['header']['member_id'])
 
-    def admit(self) -> str:
+    def grant_access(self) -> str:
         password = secrets.token_hex(16)
         for name in 'root', 'load':
-            self.ask(0, 'POST', '/v3/auth/user/add', {'name': name, 'password': password})
-            self.ask(0, 'POST', '/v3/auth/role/add', {'name': name})
-            self.ask(0, 'POST', '/v3/auth/user/grant', {'user': name, 'role': name})
+            self.call(0, 'POST', '/v3/auth/user/add', {'name': name, 'password': password})
+            self.call(0, 'POST', '/v3/auth/role/add', {'name': name})
+            self.call(0, 'POST', '/v3/auth/user/grant', {'user': name, 'role': name})
         first, end = (base64.b64encode(each).decode() for each in (b'bench', b'benci'))
-        self.ask(0, 'POST', '/v3/auth/role/grant',
+        self.call(0, 'POST', '/v3/auth/role/grant',
                  {'name': 'load', 'perm': {'permType': 'READWRITE', 'key': first, 'range_end': end}})
-        self.ask(0, 'POST', '/v3/auth/enable', {})
-        told = self.ask(0, 'POST', '/v3/auth/authenticate', {'name': 'load', 'password': password})
-        return str(told['token'])
+        self.call(0, 'POST', '/v3/auth/enable', {})
+        output = self.call(0, 'POST', '/v3/auth/authenticate', {'name': 'load', 'password': password})
+        return str(output['token'])
 
 
-class SecureConsul(Asked):
+class SecureConsul(AccessCluster):
     name = 'consul'
 
     def __init__(self, folder: str, programs: Path, consul: Path) -> None:
@@ -184,13 +184,13 @@ class SecureConsul(Asked):
         return [str(self.consul), 'agent', f'-config-file={config}']
 
     def answers(self, i: int) -> bool:
-        is_known = len(self.ask(i, 'GET', '/v1/catalog/nodes')) == MEMBERS
-        return is_known and self.ask(i, 'GET', '/v1/acl/policies') is not None
+        is_known = len(self.call(i, 'GET', '/v1/catalog/nodes')) == MEMBERS
+        return is_known and self.call(i, 'GET', '/v1/acl/policies') is not None
 
-    def leads(self, i: int) -> bool:
-        return bool(self.ask(i, 'GET', '/v1/status/leader') == f'127.0.0.1:{self.peer_ports[i]}')
+    def is_leader(self, i: int) -> bool:
+        return bool(self.call(i, 'GET', '/v1/status/leader') == f'127.0.0.1:{self.peer_ports[i]}')
 
-    def admit(self) -> str:
+    def grant_access(self) -> str:
         rules = 'key_prefix "bench" { policy = "write" } session_prefix "" { policy = "write" }'
-        self.ask(0, 'PUT', '/v1/acl/policy', {'Name': 'load', 'Rules': rules})
-        return f'Bearer {self.ask(0, "PUT", "/v1/acl/token", {"Policies": [{"Name": "load"}]})["SecretID"]}'
+        self.call(0, 'PUT', '/v1/acl/policy', {'Name': 'load', 'Rules': rules})
+        return f'Bearer {self.call(0, "PUT", "/v1/acl/token", {"Policies": [{"Name": "load"}]})["SecretID"]}'

@@ -9,37 +9,37 @@
 
 namespace gavel::bound {
 
-// Ends the program with the system's reason.
-void must(bool has_worked, const char* what);
+// Exits with the system's error message if a call has failed.
+void check(bool has_worked, const char* what);
 
-// Sockets on loopback, with one system call for each read and each write.
-class Wires {
+// Manages loopback sockets, with one system call for each read and each write. Member owns it.
+class Sockets {
 public:
     using Id = int;
-    // Gets all that is unread, and gives how much of it is done with.
+    // Receives all unread bytes, and returns how many it has consumed.
     using Reader = std::function<std::size_t(Id from, std::string_view bytes)>;
 
-    Wires();
+    Sockets();
     void listen(std::uint16_t port, Reader reader);
-    Id dial(std::uint16_t port, Reader reader);  // Until somebody answers.
+    Id dial(std::uint16_t port, Reader reader);  // Retries until the connection is accepted.
     // Blocks while the other side does not read.
     static void send(Id to, std::string_view bytes);
-    // Waits for input, and reads all that has come.
+    // Waits for input, and reads all that has arrived.
     void read_some();
 
     std::function<void(Id)> on_closed;
 
 private:
-    struct Wire {
+    struct Socket {
         Reader reader{};
         bool listens{};
         std::string unread{};
     };
-    void add(Id socket, Wire wire);
-    void read(Id socket, Wire& wire);
+    void add(Id socket, Socket state);
+    void read(Id socket, Socket& state);
 
     int poller_;
-    std::map<Id, Wire> wires_;
+    std::map<Id, Socket> sockets_;
 };
 
 }  // namespace gavel::bound

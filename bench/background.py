@@ -1,4 +1,4 @@
-"""What bench/pauses lets happen beside its load. Each function does it once, and fails if it did not."""
+"""Implements the background activities of bench/pauses. Each function runs one, and raises if it fails."""
 import json
 import subprocess
 import tempfile
@@ -34,21 +34,21 @@ def wait_for(what: str, condition: Callable[[], object]) -> None:
 
 
 def backup(cluster: Any) -> None:
-    """The leader gives a backup."""
+    """Downloads a backup from the leader."""
     with urllib.request.urlopen(f'http://{cluster.endpoints()[0]}/v1/backup', timeout=PATIENCE_S) as answer:
         while answer.read(1 << 20):
             pass
 
 
 def snapshot(cluster: Any) -> None:
-    """A learner joins, installs a snapshot, and is removed. As if it had a machine of its own, its data
-    is in memory and it gives way to all other programs."""
+    """Adds a learner, waits until it has installed a snapshot, and removes it. To imitate a separate
+    machine, the learner keeps its data in memory and runs at idle priority."""
     leader = cluster.endpoints()[0]
     own, for_peers = (f'127.0.0.1:{port}' for port in untyped.free_ports(2))
     with tempfile.TemporaryDirectory(dir='/dev/shm') as folder, subprocess.Popen(
             ['chrt', '--idle', '0', cluster.gaveld, '--name=newcomer', f'--data-dir={folder}',
              f'--listen={own}', f'--peer-listen={for_peers}', f'--join=http://{leader}', '--join-as=learner'],
-            stderr=subprocess.DEVNULL) as newcomer:
+            stderr=subprocess.DEVNULL) as learner:
         try:
             wait_for('a snapshot is installed',
                      lambda: b'\ngavel_snapshots_installed_total 1' in call('GET', own, '/metrics'))
@@ -56,20 +56,20 @@ def snapshot(cluster: Any) -> None:
             number = json.loads(call('GET', own, '/v1/status'))['member_id']
             wait_for('it is removed', lambda: call('DELETE', leader, f'/v1/members/{number}'))
         finally:
-            newcomer.kill()
+            learner.kill()
 
 
 def expiry(cluster: Any) -> None:
-    """500 sessions, each with a lock, are opened one by one and lapse together."""
+    """Opens 500 sessions with one lock each, which all expire at the same time."""
     leader = cluster.endpoints()[0]
-    lapse_at = time.monotonic() + 4
+    expires_at = time.monotonic() + 4
     for number in range(500):
-        ttl_ms = max(2000, round(1000 * (lapse_at - time.monotonic())))
+        ttl_ms = max(2000, round(1000 * (expires_at - time.monotonic())))
         call('PUT', leader, f'/v1/locks/lapsing/{number}?ttl={ttl_ms}ms')
         time.sleep(0.002)
-    time.sleep(max(0, lapse_at - time.monotonic()))
+    time.sleep(max(0, expires_at - time.monotonic()))
     wait_for('all have lapsed', lambda: not any(
         each['held'] for each in json.loads(call('GET', leader, '/v1/locks?limit=500'))['locks']))
 
 
-BESIDE = {each.__name__: each for each in (backup, snapshot, expiry)}
+ACTIVITIES = {each.__name__: each for each in (backup, snapshot, expiry)}

@@ -1,4 +1,4 @@
-#include "bench/bound/wire.h"
+#include "bench/bound/sockets.h"
 
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
@@ -26,27 +26,27 @@ int at_port(decltype(&::connect) call, int socket, std::uint16_t port) {
 
 void switch_on(int socket, int level, int option) {
     const int on = 1;
-    must(::setsockopt(socket, level, option, &on, sizeof on) == 0, "setsockopt");
+    check(::setsockopt(socket, level, option, &on, sizeof on) == 0, "setsockopt");
 }
 
 }  // namespace
 
-void must(bool has_worked, const char* what) {
+void check(bool has_worked, const char* what) {
     if (has_worked) return;
     std::perror(what);
     std::_Exit(1);
 }
 
-Wires::Wires() : poller_(::epoll_create1(0)) { must(poller_ >= 0, "epoll_create1"); }
+Sockets::Sockets() : poller_(::epoll_create1(0)) { check(poller_ >= 0, "epoll_create1"); }
 
-void Wires::listen(std::uint16_t port, Reader reader) {
+void Sockets::listen(std::uint16_t port, Reader reader) {
     const int socket = ::socket(AF_INET, SOCK_STREAM, 0);
     switch_on(socket, SOL_SOCKET, SO_REUSEADDR);
-    must(at_port(::bind, socket, port) == 0 && ::listen(socket, SOMAXCONN) == 0, "listen");
+    check(at_port(::bind, socket, port) == 0 && ::listen(socket, SOMAXCONN) == 0, "listen");
     add(socket, {.reader = std::move(reader), .listens = true});
 }
 
-Wires::Id Wires::dial(std::uint16_t port, Reader reader) {
+Sockets::Id Sockets::dial(std::uint16_t port, Reader reader) {
     for (;;) {
         const int socket = ::socket(AF_INET, SOCK_STREAM, 0);
         if (at_port(::connect, socket, port) == 0) {
@@ -58,49 +58,49 @@ Wires::Id Wires::dial(std::uint16_t port, Reader reader) {
     }
 }
 
-void Wires::add(Id socket, Wire wire) {
+void Sockets::add(Id socket, Socket state) {
     switch_on(socket, IPPROTO_TCP, TCP_NODELAY);
     epoll_event wanted{.events = EPOLLIN, .data = {.fd = socket}};
-    must(::epoll_ctl(poller_, EPOLL_CTL_ADD, socket, &wanted) == 0, "epoll_ctl");
-    wires_[socket] = std::move(wire);
+    check(::epoll_ctl(poller_, EPOLL_CTL_ADD, socket, &wanted) == 0, "epoll_ctl");
+    sockets_[socket] = std::move(state);
 }
 
-void Wires::send(Id to, std::string_view bytes) {
+void Sockets::send(Id to, std::string_view bytes) {
     while (!bytes.empty()) {
         const ssize_t sent = ::send(to, bytes.data(), bytes.size(), MSG_NOSIGNAL);
-        if (sent < 0) return;  // The read will tell.
+        if (sent < 0) return;  // The next read reports the failure.
         bytes.remove_prefix(static_cast<std::size_t>(sent));
     }
 }
 
-void Wires::read_some() {
+void Sockets::read_some() {
     std::array<epoll_event, 256> events;  // NOLINT
     const int count = ::epoll_wait(poller_, events.data(), static_cast<int>(events.size()), -1);
-    must(count >= 0 || errno == EINTR, "epoll_wait");
+    check(count >= 0 || errno == EINTR, "epoll_wait");
     if (count < 0) return;
     for (const epoll_event& event : std::span(events).first(static_cast<std::size_t>(count))) {
-        Wire& wire = wires_.at(event.data.fd);
-        if (wire.listens) {
-            add(::accept(event.data.fd, nullptr, nullptr), {.reader = wire.reader});
+        Socket& state = sockets_.at(event.data.fd);
+        if (state.listens) {
+            add(::accept(event.data.fd, nullptr, nullptr), {.reader = state.reader});
         } else {
-            read(event.data.fd, wire);
+            read(event.data.fd, state);
         }
     }
 }
 
-void Wires::read(Id socket, Wire& wire) {
+void Sockets::read(Id socket, Socket& state) {
     static std::array<char, 1U << 18U> buffer;
     const ssize_t count = ::recv(socket, buffer.data(), buffer.size(), 0);
     if (count <= 0) {
         ::close(socket);
-        wires_.erase(socket);
+        sockets_.erase(socket);
         if (on_closed) on_closed(socket);
         return;
     }
-    wire.unread.append(buffer.data(), static_cast<std::size_t>(count));
-    std::string_view rest = wire.unread;
-    while (const std::size_t done = wire.reader(socket, rest)) rest.remove_prefix(done);
-    wire.unread.erase(0, wire.unread.size() - rest.size());
+    state.unread.append(buffer.data(), static_cast<std::size_t>(count));
+    std::string_view rest = state.unread;
+    while (const std::size_t done = state.reader(socket, rest)) rest.remove_prefix(done);
+    state.unread.erase(0, state.unread.size() - rest.size());
 }
 
 }  // namespace gavel::bound
