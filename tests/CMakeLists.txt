@@ -64,7 +64,7 @@ gavel_test_binary(unit-proto unit/proto/*.cc gavel-proto)
 gavel_test_binary(unit-statemachine unit/statemachine/*.cc gavel-statemachine)
 gavel_test_binary(conformance conformance/*.cc gavel-proto OPTIMISED
   WITH unit/statemachine/chance.cc unit/statemachine/chance_access.cc)
-gavel_test_binary(whole-way unit/whole_way/*.cc gavel-daemon ${json}
+gavel_test_binary(round-trip unit/round_trip/*.cc gavel-daemon ${json}
   WITH unit/api/contract.cc unit/api/desk.cc unit/api/fake_gateway.cc unit/persistence/scratch.cc)
 
 add_subdirectory(support)

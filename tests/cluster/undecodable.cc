@@ -23,7 +23,7 @@ std::uint64_t choose_undecodable(Cluster& cluster) {
             best = {entry.proposal, chosen};
         }
     }
-    // What only some have accepted is chosen before it, as a new leader would see to.
+    // Values that only some members have accepted are chosen first, as a new leader would do.
     std::vector<paxos::Record> records;
     const paxos::Slot last = known.rbegin()->first.next();
     for (paxos::Slot slot = logs.front().oldest(); slot < last; slot = slot.next()) {

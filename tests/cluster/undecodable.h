@@ -6,8 +6,8 @@
 
 namespace gavel::test {
 
-// Kills all members, and has their logs say that a command was chosen that no version can decode,
-// behind everything that any of them knows. Gives its slot.
+// Kills all members, and appends to their logs a chosen command that no version can decode. It
+// follows every slot that any of them knows. Returns its slot.
 std::uint64_t choose_undecodable(Cluster& cluster);
 
 }  // namespace gavel::test

@@ -1,4 +1,4 @@
-// A command is chosen that no member can decode.
+// These tests choose a command that no member can decode.
 
 #include "tests/cluster/undecodable.h"
 
@@ -30,7 +30,7 @@ protected:
     }
     bool agree() { return applied(0) == applied(1) && applied(1) == applied(2); }
 
-    // Of every member's state on the disk: its slot and its hash.
+    // Returns the distinct pairs of slot and hash among the members' states on disk.
     std::set<std::string> states() {
         std::vector<std::string> look{program("gaveld"), "recover", "-o", "json"};
         for (const char* name : {"n1", "n2", "n3"}) {
@@ -49,7 +49,7 @@ protected:
     Cluster cluster{3};
 };
 
-TEST_F(ClusterUndecodable, IsPassedOnceItsSlotIsNamedOnEveryMember) {
+TEST_F(ClusterUndecodable, IsSkippedOnceEveryMemberIsGivenItsSlot) {
     cluster.start_all();
     ASSERT_TRUE(put(cluster.leader(), "before"));
     const std::string slot = std::to_string(choose_undecodable(cluster));
@@ -89,8 +89,8 @@ TEST_F(ClusterUndecodable, IsPassedOnceItsSlotIsNamedOnEveryMember) {
     EXPECT_TRUE(put(cluster.leader(), "later")) << "the states are beyond it";
 }
 
-// Several clients may have asked for such a command when it ended the members.
-TEST_F(ClusterUndecodable, IsNamedWithThoseThatWereAcceptedBehindIt) {
+// Several clients may have sent such a command before it made the members exit.
+TEST_F(ClusterUndecodable, IsReportedWithThoseAcceptedAfterIt) {
     cluster.start_all();
     ASSERT_TRUE(put(cluster.leader(), "before"));
     const paxos::Slot slot{choose_undecodable(cluster)};

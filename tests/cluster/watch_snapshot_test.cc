@@ -14,7 +14,7 @@
 namespace gavel::test {
 namespace {
 
-// Keys as large as they may be, and one of them written again and again, as fast as that goes.
+// Stores values of the maximum size, and overwrites one of them as fast as possible.
 class ClusterWatchSnapshot : public testing::Test {
 protected:
     static constexpr std::size_t keys_ = 20;
@@ -43,7 +43,7 @@ protected:
     Workload writer_{};
 };
 
-TEST_F(ClusterWatchSnapshot, EndsWhileALargeValueIsWrittenAgainAndAgain) {
+TEST_F(ClusterWatchSnapshot, CompletesWhileALargeValueIsOverwritten) {
     for (std::size_t member = 0; member < cluster_.size(); ++member) {
         std::set<std::string> seen;
         bool closed = false;
@@ -66,9 +66,9 @@ TEST_F(ClusterWatchSnapshot, IsShownByTheCommandLine) {
          "watch", "snap/", "--snapshot", "--exec", "/bin/sh", "-c",
          "cat >/dev/null; echo \"$GAVEL_SNAPSHOT $GAVEL_KEY\""},
         output);
-    // Under a sanitizer the command line needs a second for each value.
+    // Under a sanitizer, the CLI needs a second for each value.
     const auto limit = std::getenv("GAVEL_SANITIZED") != nullptr ? 150s : 30s;
-    // Behind the snapshot it goes on.
+    // The watch continues after the snapshot.
     EXPECT_TRUE(eventually(
         [&] {
             return contents(output.string() + ".out").find("false snap/0") != std::string::npos;

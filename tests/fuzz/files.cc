@@ -1,4 +1,5 @@
-// Targets: the journal and backups. The fuzzer would never find a sum, so these add them.
+// These targets cover the journal and backups. They add the checksums themselves, because the
+// fuzzer would never find a valid one.
 
 #include <fstream>
 
@@ -21,7 +22,8 @@ const std::filesystem::path& scratch() {
     return folder.path();
 }
 
-// Parts: 'B' and a batch; 'T' to turn; 'D', a block, a place in it, and what overwrites that place.
+// Each part of the input is one of these: 'B' and a batch; 'T' to switch to the other half; or 'D',
+// a block, an offset in it, and the bytes that overwrite that offset.
 void read_journal(std::string_view input) {
     Journal::make(scratch());
     Journal journal = Journal::open(scratch(), "owner", 7).value();
@@ -71,7 +73,8 @@ Inputs extreme_journals() {
             parts_of({"Bone", std::string("D\0\0", 3) + repeated(claim, 700)})};
 }
 
-// Parts: the kind of a frame, and its content. With a '!' before them the input is the file itself.
+// Each part of the input is a frame's kind and its content. An input that starts with '!' is the
+// file itself.
 void load_backup(std::string_view input) {
     FrameWriter frames;
     std::string bytes = frames.begin();

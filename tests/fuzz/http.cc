@@ -1,4 +1,4 @@
-// Targets: the bytes of a request, and requests at the whole API.
+// These targets cover the HTTP request parser and the whole API.
 
 #include <gtest/gtest.h>
 
@@ -18,7 +18,7 @@ namespace {
 using namespace std::chrono_literals;
 using api::RequestParser;
 
-// None: it is refused, or not complete.
+// Returns nothing if the request is rejected or incomplete.
 std::optional<api::Request> request_in(const std::vector<std::string_view>& pieces) {
     const api::ServerOptions options;
     RequestParser parser(options.header_bytes_max, options.body_bytes_max);
@@ -78,8 +78,8 @@ Inputs extreme_messages() {
             chunked + "0\r\n" + repeated("a: b\r\n", mib / 8)};
 }
 
-// "METHOD TARGET", fields, an empty line and the body. Its length is added, as the fuzzer would
-// seldom get that right.
+// The input has "METHOD TARGET", header fields, an empty line and the body. This adds
+// Content-Length, because the fuzzer would seldom get it right.
 std::string message_of(std::string_view written) {
     std::string_view head = take_until(written, "\n\n");
     std::string message = std::string(take_until(head, "\n")) + " HTTP/1.1\r\nHost: localhost\r\n";
@@ -88,8 +88,8 @@ std::string message_of(std::string_view written) {
     return message.append(written);
 }
 
-// The desk holds each answer to docs/openapi.yaml, and each command to the codec.
-void ask_at_a_desk(std::string_view input, bool speaks_consul) {
+// The Desk checks each response against docs/openapi.yaml, and each command against the codec.
+void send_requests(std::string_view input, bool speaks_consul) {
     GTEST_FLAG_SET(break_on_failure, true);
     api::testing::Desk desk({},
                             input.starts_with('\n') ? statemachine::tight : statemachine::Limits{});
@@ -113,55 +113,52 @@ void ask_at_a_desk(std::string_view input, bool speaks_consul) {
         {}, [](const statemachine::Machine* state, const auto&) { state->check_invariants(); });
 }
 
-std::string one_after_the_other(std::initializer_list<std::string_view> requests) {
+std::string sequence_of(std::initializer_list<std::string_view> requests) {
     std::string text;
     for (const std::string_view request : requests) text.append(request) += "\n--\n";
     return text;
 }
 
-Inputs some_stories() {
+Inputs some_sequences() {
     constexpr std::string_view session = "POST /v1/sessions\n\n{\"ttl\":\"15s\",\"name\":\"n\"}";
     constexpr std::string_view put =
         "PUT /v1/config/a/b\nContent-Type: application/json\nGavel-Reason: why\n\n{\"n\":[1,2.5]}";
-    const Inputs stories{
-        one_after_the_other(
-            {put, "PUT /v1/config/a/b\nIf-Match: \"1\"\nIdempotency-Key: k\n\n{}",
-             "GET /v1/config/a/b?revision=1", "GET /v1/config?prefix=a/&limit=1",
-             "GET /v1/history?key=a/b&from=1&to=2", "GET /v1/history?key=a/b&limit=1",
-             "POST /v1/rollback?dry_run=true\n\n{\"prefix\":\"a/\",\"to_revision\":1}",
-             "DELETE /v1/config/a?recursive=true"}),
-        one_after_the_other({session, session, "PUT /v1/locks/l\n\n{\"session\":\"s1\"}",
-                             "PUT /v1/locks/l?wait=5s\n\n{\"session\":\"s2\",\"mode\":\"shared\"}",
-                             "PUT /v1/config/e?session=s1\nGavel-Lock: l;token=3\n\nv",
-                             "GET /v1/locks?prefix=l", "DELETE /v1/locks/l?session=s1",
-                             "POST /v1/sessions/s2/keepalive", "GET /v1/sessions",
-                             "DELETE /v1/locks/l?force=true", "DELETE /v1/sessions/s1"}),
-        one_after_the_other(
+    const Inputs sequences{
+        sequence_of({put, "PUT /v1/config/a/b\nIf-Match: \"1\"\nIdempotency-Key: k\n\n{}",
+                     "GET /v1/config/a/b?revision=1", "GET /v1/config?prefix=a/&limit=1",
+                     "GET /v1/history?key=a/b&from=1&to=2", "GET /v1/history?key=a/b&limit=1",
+                     "POST /v1/rollback?dry_run=true\n\n{\"prefix\":\"a/\",\"to_revision\":1}",
+                     "DELETE /v1/config/a?recursive=true"}),
+        sequence_of({session, session, "PUT /v1/locks/l\n\n{\"session\":\"s1\"}",
+                     "PUT /v1/locks/l?wait=5s\n\n{\"session\":\"s2\",\"mode\":\"shared\"}",
+                     "PUT /v1/config/e?session=s1\nGavel-Lock: l;token=3\n\nv",
+                     "GET /v1/locks?prefix=l", "DELETE /v1/locks/l?session=s1",
+                     "POST /v1/sessions/s2/keepalive", "GET /v1/sessions",
+                     "DELETE /v1/locks/l?force=true", "DELETE /v1/sessions/s1"}),
+        sequence_of(
             {"POST /v1/locks\n\n{\"wait\":\"1s\",\"locks\":[{\"name\":\"a\"},{\"name\":\"b\","
              "\"mode\":\"shared\",\"limit\":2}],\"ttl\":\"5s\",\"metadata\":{\"a\":1}}",
              "GET /v1/locks/a", "GET /v1/sessions/s1"}),
-        one_after_the_other(
-            {put,
-             "POST /v1/transactions\n\n{\"if\":[{\"key\":\"a/b\",\"version\":1}],"
-             "\"then\":[{\"put\":{\"key\":\"c\",\"value\":\"v\"}},{\"get\":{\"key\":"
-             "\"a/b\"}}],\"else\":[{\"delete\":{\"key\":\"a\",\"recursive\":true}}]}"}),
-        one_after_the_other({"PUT /v1/schemas/a/\n\n{\"required\":[\"n\"]}",
-                             "PUT /v1/quotas/a/\n\n{\"keys\":1,\"bytes\":100}", put,
-                             "GET /v1/quotas", "GET /v1/schemas", "DELETE /v1/schemas/a/",
-                             "DELETE /v1/quotas/a/"}),
-        one_after_the_other({"GET /v1/watch?prefix=a/&snapshot=true", put,
-                             "GET /v1/watch?key=a/b&since=0&wait=1s",
-                             "GET /v1/watch?locks=l\nLast-Event-ID: 1.c1a2b3c4",
-                             "GET /v1/config/a/b?wait=1s\nIf-None-Match: \"1\""}),
-        one_after_the_other({"POST /v1/members\n\n{\"name\":\"n3\",\"peer_address\":\"h:7502\"}",
-                             "GET /v1/members", "DELETE /v1/members/2?force=true", "GET /v1/status",
-                             "HEAD /metrics", "OPTIONS /readyz"})};
-    Inputs both = stories;
-    for (const std::string& story : stories) both.push_back('\n' + story);
+        sequence_of({put,
+                     "POST /v1/transactions\n\n{\"if\":[{\"key\":\"a/b\",\"version\":1}],"
+                     "\"then\":[{\"put\":{\"key\":\"c\",\"value\":\"v\"}},{\"get\":{\"key\":"
+                     "\"a/b\"}}],\"else\":[{\"delete\":{\"key\":\"a\",\"recursive\":true}}]}"}),
+        sequence_of({"PUT /v1/schemas/a/\n\n{\"required\":[\"n\"]}",
+                     "PUT /v1/quotas/a/\n\n{\"keys\":1,\"bytes\":100}", put, "GET /v1/quotas",
+                     "GET /v1/schemas", "DELETE /v1/schemas/a/", "DELETE /v1/quotas/a/"}),
+        sequence_of({"GET /v1/watch?prefix=a/&snapshot=true", put,
+                     "GET /v1/watch?key=a/b&since=0&wait=1s",
+                     "GET /v1/watch?locks=l\nLast-Event-ID: 1.c1a2b3c4",
+                     "GET /v1/config/a/b?wait=1s\nIf-None-Match: \"1\""}),
+        sequence_of({"POST /v1/members\n\n{\"name\":\"n3\",\"peer_address\":\"h:7502\"}",
+                     "GET /v1/members", "DELETE /v1/members/2?force=true", "GET /v1/status",
+                     "HEAD /metrics", "OPTIONS /readyz"})};
+    Inputs both = sequences;
+    for (const std::string& sequence : sequences) both.push_back('\n' + sequence);
     return both;
 }
 
-Inputs extreme_stories() {
+Inputs extreme_sequences() {
     const std::string json_put = "PUT /v1/config/a\nContent-Type: application/json\n\n";
     return {"POST /v1/sessions\n\n{" + numbered("\"", "\":0,", 90'000) + "\"\":0}",
             "POST /v1/sessions\n\n{\"metadata\":" + std::string(mib - 100, '['),
@@ -172,30 +169,30 @@ Inputs extreme_stories() {
                 repeated("1,", 60'000) + "1]\n--\nGET /v1/history?key=a&from=1"};
 }
 
-Inputs consul_stories() {
+Inputs consul_sequences() {
     const std::string id = api::consul::uuid_of(2);
-    const Inputs stories{
-        one_after_the_other({("PUT /v1/session/create\n\n"
-                              R"({"ttl":"10.5s","LockDelay":1e3,"Checks":[],"Behavior":"delete"})"),
-                             "PUT /v1/kv/a%2Fb?flags=7&acquire=" + id + "\n\nv",
-                             "PUT /v1/session/renew/" + id, "GET /v1/kv/a?keys&separator=/&pretty",
-                             "PUT /v1/session/destroy/" + id, "GET /v1/session/list?stale",
-                             "DELETE /v1/kv/a?recurse"}),
-        one_after_the_other(
+    const Inputs sequences{
+        sequence_of({("PUT /v1/session/create\n\n"
+                      R"({"ttl":"10.5s","LockDelay":1e3,"Checks":[],"Behavior":"delete"})"),
+                     "PUT /v1/kv/a%2Fb?flags=7&acquire=" + id + "\n\nv",
+                     "PUT /v1/session/renew/" + id, "GET /v1/kv/a?keys&separator=/&pretty",
+                     "PUT /v1/session/destroy/" + id, "GET /v1/session/list?stale",
+                     "DELETE /v1/kv/a?recurse"}),
+        sequence_of(
             {("PUT /v1/txn\n\n"
               R"([{"KV":{"Verb":"cas","Key":"a//","Value":"AA==","Index":0}},{"KV":{"Verb":"get-tree","Key":"a"}}])"),
              "GET /v1/kv/a/../b?token=t", "GET /v1/kv/?recurse&wait=1m3s",
              "DELETE /v1/kv/a?cas=2"}),
-        one_after_the_other({("PUT /v1/agent/service/register\n\n"
-                              R"({"Name":"w","Port":80,"Meta":{"a":"b"},"Check":{"TTL":"1s"}})"),
-                             "PUT /v1/agent/check/pass/service:w", "GET /v1/agent/checks",
-                             "GET /v1/agent/self", "GET /v1/health/node/n1"})};
-    Inputs both = stories;
-    for (const std::string& story : stories) both.push_back('\n' + story);
+        sequence_of({("PUT /v1/agent/service/register\n\n"
+                      R"({"Name":"w","Port":80,"Meta":{"a":"b"},"Check":{"TTL":"1s"}})"),
+                     "PUT /v1/agent/check/pass/service:w", "GET /v1/agent/checks",
+                     "GET /v1/agent/self", "GET /v1/health/node/n1"})};
+    Inputs both = sequences;
+    for (const std::string& sequence : sequences) both.push_back('\n' + sequence);
     return both;
 }
 
-Inputs extreme_consul_stories() {
+Inputs extreme_consul_sequences() {
     return {"PUT /v1/session/create\n\n{" + numbered("\"", "\":0,", 40'000) + "\"\":0}",
             "PUT /v1/txn\n\n" + std::string(mib / 2, '['),
             "PUT /v1/txn\n\n[" + repeated("{},", 170'000) + "{}]",
@@ -208,12 +205,12 @@ Target http_request_target() {
     return {"http-request", read_request, some_messages, extreme_messages};
 }
 Target api_target() {
-    return {"api", [](std::string_view input) { ask_at_a_desk(input, false); }, some_stories,
-            extreme_stories};
+    return {"api", [](std::string_view input) { send_requests(input, false); }, some_sequences,
+            extreme_sequences};
 }
 Target consul_target() {
-    return {"consul", [](std::string_view input) { ask_at_a_desk(input, true); }, consul_stories,
-            extreme_consul_stories};
+    return {"consul", [](std::string_view input) { send_requests(input, true); }, consul_sequences,
+            extreme_consul_sequences};
 }
 
 }  // namespace gavel::fuzz

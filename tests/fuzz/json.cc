@@ -1,4 +1,5 @@
-// Targets: JSON, schemas and their patterns. Two texts of one input are parted by a zero byte.
+// These targets cover JSON, schemas and their patterns. A zero byte separates two texts in one
+// input.
 
 #include "api/json/json.h"
 
@@ -9,10 +10,10 @@
 #include "api/json/json_schema.h"
 #include "api/json/pattern.h"
 #include "base/utf8.h"
-#include "cli/client/json.h"
+#include "cli/common/json.h"
 #include "cli/files/saved_json.h"
 #include "tests/fuzz/target.h"
-#include "tls/saved_text.h"
+#include "tls/text_encoding.h"
 
 namespace gavel::fuzz {
 namespace {
@@ -31,7 +32,7 @@ std::string canonical(const json& value) {
     return text;
 }
 
-// The library is the second opinion. It takes a byte-order mark and any depth, which we refuse.
+// nlohmann/json is the reference. Unlike our parser, it accepts a byte-order mark and any depth.
 void compare_readers(std::string_view text) {
     const bool is_json = api::is_json(text);
     const bool is_shallow = std::ranges::count(text, '[') + std::ranges::count(text, '{') <= 512;
@@ -89,7 +90,7 @@ Inputs extreme_values() {
                     deep + '[' + repeated("1,", 60'000) + "1]" + std::string(60, '}'))};
 }
 
-void judge_by_schema(std::string_view input) {
+void validate_by_schema(std::string_view input) {
     const std::string_view text = take_until(input, zero);
     const auto schema = api::JsonSchema::compile(text);
     if (!schema) return demand(valid_utf8(schema.error().why), "a refusal is a text");
@@ -100,7 +101,7 @@ void judge_by_schema(std::string_view input) {
     for (const auto& [pointer, why] : reasons) {
         demand(valid_utf8(pointer) && valid_utf8(why), "a reason is a text");
     }
-    // Its references and its dialect would mean something else further down.
+    // References and a dialect would change their meaning in a nested schema.
     if (effort.left == 0 || text.find_first_of("$\\") != std::string_view::npos) return;
     const auto opposite = api::JsonSchema::compile("{\"not\":" + std::string(text) + '}');
     if (!opposite) return;
@@ -162,7 +163,7 @@ Inputs extreme_patterns() {
 }  // namespace
 
 Target json_target() { return {"json", read_json, some_values, extreme_values}; }
-Target schema_target() { return {"schema", judge_by_schema, some_schemas, extreme_schemas}; }
+Target schema_target() { return {"schema", validate_by_schema, some_schemas, extreme_schemas}; }
 Target pattern_target() { return {"pattern", find_pattern, some_patterns, extreme_patterns}; }
 
 }  // namespace gavel::fuzz

@@ -1,4 +1,5 @@
-// gavel-fuzz: all targets in one program of libFuzzer, which leaves options with two dashes alone.
+// gavel-fuzz holds all targets in one libFuzzer program. libFuzzer ignores options that start with
+// two dashes, so they can select the target.
 
 #include <cstdint>
 #include <cstdlib>
@@ -29,7 +30,7 @@ void write_each(const Inputs& inputs, const std::filesystem::path& folder) {
     }
 }
 
-// False: the work is done.
+// Returns false if the options asked only for a listing or for writing the inputs.
 bool choose(std::span<char*> words) {
     std::string_view folder;
     for (std::string_view word : words) {

@@ -7,10 +7,10 @@
 
 namespace gavel::fuzz {
 
-// Between the parts of an input that are bytes of any kind.
+// This separates the parts of a binary input.
 inline constexpr std::string_view part_mark = "\n--\n";
 
-// Some commands, and the state that they leave.
+// A sequence of commands and the state that results from them.
 struct Sample {
     std::vector<statemachine::Entry> entries{};
     std::vector<statemachine::Row> rows{};

@@ -9,12 +9,12 @@ namespace gavel::fuzz {
 
 using Inputs = std::vector<std::string>;
 
-// One parser, or a few of one kind. It ends the process where an input gives a wrong result.
+// A fuzz target for one parser, or a few of one kind. It aborts when an input gives a wrong result.
 struct Target {
     std::string_view name{};
     void (*run)(std::string_view input){};
-    Inputs (*corpus)(){};    // Small and well-formed: where the fuzzer begins.
-    Inputs (*extremes)(){};  // At the stated limits, and beyond them.
+    Inputs (*corpus)(){};    // The fuzzer starts from these small, valid inputs.
+    Inputs (*extremes)(){};  // These inputs are at and beyond the documented limits.
 };
 
 Target api_target();
@@ -37,12 +37,12 @@ inline constexpr std::size_t mib = 1U << 20U;
 
 void demand(bool holds, const char* claim);
 
-// What stands before the first `mark`; `input` keeps what stands behind it.
+// Returns the text before the first `mark`, and leaves the text after it in `input`.
 std::string_view take_until(std::string_view& input, std::string_view mark);
-// The input as a network may deliver it. Equal inputs are cut alike.
+// Splits the input as a network might deliver it. Equal inputs are split in the same way.
 std::vector<std::string_view> in_pieces(std::string_view input);
 std::string repeated(std::string_view piece, std::size_t times);
-// `before`, a number from 0 on, and `after`, so many times.
+// Concatenates `times` pieces, each made of `before`, a number from 0 on, and `after`.
 std::string numbered(std::string_view before, std::string_view after, std::size_t times);
 
 }  // namespace gavel::fuzz

@@ -1,4 +1,4 @@
-// Targets: what members send each other, and what they keep of it.
+// These targets cover what members send each other and what they store.
 
 #include <algorithm>
 
@@ -13,7 +13,7 @@ namespace {
 
 using daemon::FrameKind;
 
-// Kind and payload of each; a last one that is empty stands for an error.
+// Returns the kind and payload of each frame. An empty last element stands for an error.
 Inputs frames_in(const std::vector<std::string_view>& pieces) {
     daemon::FrameDecoder decoder;
     Inputs frames;
@@ -61,7 +61,7 @@ Inputs extreme_frames() {
             std::string(mib, '\xFF'), std::string(daemon::frame_payload_max, 'a')};
 }
 
-// What was decoded is passed on, so it must encode to something that is decoded alike.
+// A decoded message is forwarded, so its encoding must decode to the same value.
 template <class Decode>
 void decode_twice(std::string_view input, Decode decode) {
     const auto first = decode(input);
@@ -107,7 +107,8 @@ Inputs some_peer_messages() {
     return inputs;
 }
 
-// Each of the first fields, as often as a frame holds it; and as deep as it holds groups.
+// These inputs repeat each of the first fields many times, or nest groups as deeply as a frame
+// allows.
 Inputs extreme_fields() {
     Inputs inputs{std::string(mib, '\x0B'), std::string(mib, '\xFF')};
     for (char outer = 1; outer < 16; ++outer) {
@@ -164,7 +165,7 @@ Inputs some_rows() {
     return inputs;
 }
 
-// Whatever can be decoded may be chosen, and then every member executes it.
+// Any entry that can be decoded may be chosen, and then every member executes it.
 void execute_entries(std::string_view input) {
     statemachine::Machine machine = fresh_machine();
     while (!input.empty()) {

@@ -1,4 +1,5 @@
-// Target: the short texts of requests and options. What is read is read the same when written.
+// This target covers the short texts in requests and options. A parsed value must survive
+// formatting and parsing again.
 
 #include <array>
 
@@ -11,11 +12,11 @@
 #include "base/address.h"
 #include "base/base64.h"
 #include "base/utf8.h"
-#include "cli/arguments/duration.h"
 #include "cli/client/endpoint.h"
-#include "cli/output/rfc3339.h"
+#include "cli/common/duration.h"
+#include "cli/common/rfc3339.h"
 #include "core/membership/roster.h"
-#include "daemon/bootstrap.h"
+#include "daemon/startup/bootstrap.h"
 #include "daemon/undecodable.h"
 #include "tests/fuzz/target.h"
 
@@ -87,9 +88,9 @@ void read_addresses(std::string_view text) {
 }
 
 void read_lists(std::string_view text) {
-    if (const auto founders = daemon::parse_initial_cluster(text)) {
-        const auto again = daemon::parse_initial_cluster(to_string(*founders));
-        demand(again && *again == *founders && founders->size() <= 7, "founders survive");
+    if (const auto members = daemon::parse_initial_cluster(text)) {
+        const auto again = daemon::parse_initial_cluster(to_string(*members));
+        demand(again && *again == *members && members->size() <= 7, "founders survive");
     }
     if (const auto contacts = core::parse_contacts(text)) {
         const auto again = core::parse_contacts(core::contacts_text(*contacts));

@@ -24,10 +24,10 @@ SUITES = ('tests/unit/', 'tests/cluster/', 'tests/simulation/', 'tests/support/'
 
 @dataclass
 class Job:
-    identity: str  # The tool, its version and its options.
+    identity: str  # This names the tool, its version and its options.
     files: list[str]
-    check: Callable[[list[str]], str]  # Returns the findings.
-    inputs: Callable[[str], Iterable[str]]  # The other files on which a file's result depends.
+    check: Callable[[list[str]], str]  # This returns the findings.
+    inputs: Callable[[str], Iterable[str]]  # This lists the other files that a file's result depends on.
 
 
 def findings_of(*command: str) -> str:
@@ -74,7 +74,8 @@ def unit_of(name: str) -> str:
 
 
 def included_by(name: str, texts: Texts) -> set[str]:
-    """The project's files that a C++ file includes, directly or not. A generated header is its schema."""
+    """Returns the project's files that a C++ file includes, directly or not. A generated header is
+    represented by its schema."""
     found, unread = {name}, [name]
     while unread:
         including = unread.pop()

@@ -1,9 +1,11 @@
 # shellcheck shell=bash
-# Machines for scenarios in the shell: containers with a real systemd and its journal, in which Gavel
-# is installed. Machine N is gavelN.example at 10.0.0.N. It sees a copy of this system's files,
-# or of the root in MACHINES_BASE. Whatever it writes is in memory, and goes with the scenario.
+# Provides machines for shell scenarios: containers with a real systemd and its journal, in which
+# Gavel is installed. Machine N is gavelN.example at 10.0.0.N. It sees a copy of this system's
+# files, or of the root in MACHINES_BASE. What it writes stays in memory and is discarded with the
+# scenario.
 
-# usage: within_namespaces COMMAND...      Returns 77 where the system allows too little.
+# usage: within_namespaces COMMAND...
+# Returns 77 if the system does not allow the necessary namespaces and mounts.
 within_namespaces() {
     local kinds=(--mount --net --pid --kill-child --mount-proc) cgroup code=0
     cgroup=$(findmnt -nfo TARGET -t cgroup2) || return 77
@@ -23,7 +25,8 @@ make_switch() {
     ip link add name switch up type bridge
 }
 
-# usage: make_site BUILD       The switch, and what is installed on each machine.
+# usage: make_site BUILD
+# Creates the network switch and the files that are installed on each machine.
 make_site() {
     make_switch
     DESTDIR=/run/installed cmake --install "$1" --prefix /usr >/dev/null
@@ -55,7 +58,7 @@ boot() {
     done
 }
 
-# No service of this system starts there, and nothing of a Gavel that it may have.
+# Keeps this system's services, and any Gavel installed on it, from starting in the machine.
 make_bare() {
     local units=$1/etc/systemd/system
     rm -rf "$1"/{etc,lib}/systemd/system/*.wants "$1"/lib/systemd/system-generators "$units"/gaveld*.* \
@@ -63,7 +66,7 @@ make_bare() {
     mkdir -p "$units/sysinit.target.wants"
     ln -s /lib/systemd/system/systemd-journald.service "$units/sysinit.target.wants"
     ln -sf /lib/systemd/system/multi-user.target "$units/default.target"
-    # An install with DESTDIR makes no user.
+    # An installation with DESTDIR does not create the user.
     systemd-sysusers --root="$1" gavel.conf 2>/dev/null
 }
 
@@ -78,20 +81,23 @@ give_names() {
     for number in {1..9}; do echo "10.0.0.$number gavel$number.example" >>"$2/etc/hosts"; done
 }
 
-# usage: give_address N ADDRESS        In place of the one that it has. `gavel` there asks its member.
+# usage: give_address N ADDRESS
+# Replaces the machine's address. `gavel` on that machine connects to the local member.
 give_address() {
     echo "$2" >"/run/machine$1/address"
     on "$1" "ip address flush dev eth0; ip address add $2/24 dev eth0; ip link set eth0 up"
 }
 
-# usage: on N SCRIPT       Runs it there as root.
+# usage: on N SCRIPT
+# Runs the script on that machine as root.
 on() {
     nsenter --target "$(<"/run/machine$1/pid")" --all env --ignore-environment --chdir=/home/operator \
         HOME=/home/operator PATH=/usr/bin:/usr/sbin:/bin:/sbin LANG=C.UTF-8 \
         GAVEL_ENDPOINTS="$(<"/run/machine$1/address"):7400" bash -euo pipefail -c "$2"
 }
 
-# usage: eventually COMMAND...     Prints what the try printed that went well. Fails after a minute.
+# usage: eventually COMMAND...
+# Retries the command and prints the output of the attempt that succeeds. Fails after a minute.
 eventually() {
     local end=$((SECONDS + 60)) said
     until said=$("$@" 2>&1); do

@@ -1,8 +1,9 @@
 # shellcheck shell=bash
-# For machines that begin as fresh Debians: packages of later versions, and what apt does with them.
-# Each machine finds the packages in /packages.
+# Builds packages of later versions and installs them with apt, on machines that start as fresh
+# Debian systems. Each machine finds the packages in /packages.
 
-# usage: make_fresh_site BUILD         tests/system/packages/prepare has run.
+# usage: make_fresh_site BUILD
+# tests/system/packages/prepare must have run.
 make_fresh_site() {
     make_switch
     mkdir -p /run/installed/packages
@@ -12,7 +13,8 @@ make_fresh_site() {
     export MACHINES_BASE
 }
 
-# usage: make_version NAME NUMBER [SCRIPT]     Before a boot. The script for sh takes the place of gaveld.
+# usage: make_version NAME NUMBER [SCRIPT]
+# Call this before `boot`. If a shell script is given, it replaces gaveld.
 make_version() {
     local root=/run/repacked
     dpkg-deb --raw-extract /run/installed/packages/first.deb $root
@@ -25,10 +27,12 @@ make_version() {
     rm -r $root
 }
 
-# usage: at N SCRIPT       As `on`, and gavel finds the member by itself.
+# usage: at N SCRIPT
+# This works like `on`, but gavel must find the member by itself.
 at() { on "$1" "unset GAVEL_ENDPOINTS; $2"; }
 
-# usage: apt_at N ARGUMENT...      Nobody answers a question, and no member may hold it up.
+# usage: apt_at N ARGUMENT...
+# Runs apt-get without a terminal, and fails if it prompts or if a member blocks it.
 apt_at() {
     local said
     said=$(at "$1" "timeout 50 apt-get --yes -o Dpkg::Use-Pty=0 ${*:2} </dev/null" 2>&1) ||
@@ -36,7 +40,8 @@ apt_at() {
     echo "$said"
 }
 
-# usage: install_on NAME N...      On all of them in the same second.
+# usage: install_on NAME N...
+# Installs the package on all these machines at the same time.
 install_on() {
     local number pid pids=()
     for number in "${@:2}"; do
@@ -46,7 +51,8 @@ install_on() {
     for pid in "${pids[@]}"; do wait "$pid"; done
 }
 
-# usage: version_in N FILE     The name that make_version gave it, or `first`.
+# usage: version_in N FILE
+# Prints the name that make_version gave the file, or `first`.
 version_in() { on "$1" "tail -n 1 $2 | grep -axE '#[a-z]+' || echo '#first'" | cut -c 2-; }
 version_on() { version_in "$1" "/proc/$(property "$1" MainPID)/exe"; }
 runs_version() { [ "$(version_on "$1")" = "$2" ] && at "$1" 'gavel ready' >/dev/null; }
@@ -59,7 +65,7 @@ write_cluster_file() {
     done
 }
 
-# Three members, with the key app/motd.
+# Installs three members and writes the key app/motd.
 install_cluster() {
     write_cluster_file 1 2 3
     install_on first 1 2 3

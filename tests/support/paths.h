@@ -4,11 +4,11 @@
 
 namespace gavel::test {
 
-// Only paths.cc is told where the checkout lies. So the compiler cache serves every other source of
-// the tests in a clone that lies elsewhere.
+// Only paths.cc is compiled with the location of the checkout, so that the compiler cache can serve
+// all other test sources in another clone.
 std::string source_folder();
 std::string build_folder();
-// The path of a program of this build, such as "gaveld".
+// Returns the path of a program of this build, such as "gaveld".
 std::string program(const std::string& name);
 
 }  // namespace gavel::test

@@ -17,7 +17,8 @@ build() {
     finished "the build in build/$1"
 }
 
-# usage: new_report PRESET      Sets `report` to the path of the next JUnit file.
+# usage: new_report PRESET
+# Sets `report` to the path of the next JUnit file.
 new_report() {
     report=$PWD/build/$1/report-${#reports[@]}.xml
     rm -f "$report"

@@ -12,7 +12,8 @@
 
 namespace gavel::test {
 
-// A file that lives as long as this object. Its name is its own, since tests run side by side.
+// A temporary file that is removed with this object. Its name is unique, because tests run in
+// parallel.
 class ScratchFile {
 public:
     explicit ScratchFile(std::string_view bytes) {

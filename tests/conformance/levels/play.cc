@@ -1,5 +1,6 @@
-// gavel-play: executes the script on its input, and prints each line with what it did (README.md).
-// It is also built with the sources of each level's commit, so it uses only what all of them have.
+// gavel-play executes the script on its standard input, and prints each line with its effects (see
+// README.md). It is also built with the sources of each level's commit, so it may use only what all
+// of them have.
 #include <boost/algorithm/hex.hpp>
 #include <iostream>
 #include <map>
@@ -22,7 +23,7 @@ std::string word_of(const std::string& bytes) {
     return bytes.empty() ? "-" : boost::algorithm::hex_lower(bytes);
 }
 
-// One alternative of RowValue means that a row is gone, and four share the table of access.
+// One alternative of RowValue stands for a deleted row, and four share the access table.
 template <class Table>
 constexpr std::size_t count_tables() {
     return std::variant_size_v<RowValue> - (requires { Table::access; } ? 4 : 1);
@@ -37,7 +38,7 @@ public:
         words >> verb;
         if (verb == "script") return begin_script();
         if (verb == "limit") return set_limit(words);
-        if (verb == "found") return found(words);
+        if (verb == "found") return bootstrap(words);
         const auto print_limit = [this](std::string_view name, auto field) {
             std::cout << " limit " << name << ' ' << limits_.*field << '\n';
         };
@@ -77,11 +78,11 @@ private:
         if (!is_set) throw std::invalid_argument("cannot set the limit " + wanted);
     }
 
-    // The limits that a script leaves alone belong to the level, too.
-    void found(std::istream& words) {
+    // The limits that a script does not set also belong to the level, so they are printed.
+    void bootstrap(std::istream& words) {
         std::uint64_t alpha = 0;
         if (!(words >> alpha)) throw std::invalid_argument("a state needs its alpha");
-        machine_ = std::make_unique<Machine>(limits_, alpha, founders());
+        machine_ = std::make_unique<Machine>(limits_, alpha, initial_members());
         for_each_limit([&](std::string_view name, auto field) {
             std::cout << " limit " << name << ' ' << machine_->limits().*field << '\n';
         });
@@ -98,20 +99,21 @@ private:
         }
         const Applied applied = machine_->apply(machine_->applied() + 1, *entry);
         machine_->check_invariants();
-        // Only as such a row does an outcome have bytes.
+        // An outcome can be encoded only as part of a request record.
         const RowValue answer = std::make_shared<const statemachine::RequestRecord>(
             statemachine::RequestRecord{applied.request, applied.revision, applied.outcome});
         std::cout << (applied.repeated ? " repeat " : " answer ") << entry->command.index() << ' '
                   << applied.outcome.index() << ' ' << word_of(proto::encode(answer)) << '\n';
-        // A repeat looks its values up anew for the answer, which a release may correct at any
-        // level.
+        // A retry looks up its values again for the response. A release may correct that at any
+        // level, so it is not recorded.
         for (const auto& got : applied.repeated ? decltype(applied.got){} : applied.got) {
             std::cout << " got " << word_of(got ? proto::encode(RowValue(got)) : "") << '\n';
         }
         store(applied.changed);
     }
 
-    // By key: the order in which a command changed its rows reaches no disk and no other member.
+    // Rows are printed in key order, because the order in which a command changed them reaches
+    // neither the disk nor another member.
     void store(const std::vector<statemachine::Row>& rows) {
         std::map<statemachine::RowKey, RowValue> changed;
         for (const auto& row : rows) changed.emplace(row.key, row.value);
@@ -128,10 +130,10 @@ private:
         }
     }
 
-    // From bytes alone, as after a start or a snapshot.
+    // Rebuilds the state from its encoded rows, as after a restart or a snapshot.
     void restart() {
         const auto globals = proto::decode_globals(proto::encode(machine_->globals())).value();
-        machine_ = std::make_unique<Machine>(limits_, globals.alpha, founders());
+        machine_ = std::make_unique<Machine>(limits_, globals.alpha, initial_members());
         for (const auto& [key, bytes] : stored_) {
             machine_->load({key, proto::decode_row(key.table, bytes).value()});
         }

@@ -1,4 +1,4 @@
-"""Scripts, what a player prints of them, and where two players differ (README.md)."""
+"""Generates and plays scripts, and finds where the outputs of two players differ (see README.md)."""
 import lzma
 import subprocess
 from collections.abc import Iterable
@@ -22,7 +22,7 @@ def drawn(programs: Path, level: int, scripts: Iterable[object]) -> list[str]:
 
 
 def played(player: Path, lines: list[str]) -> list[str]:
-    """Plays the unindented lines. A player that ends badly says so in a last line."""
+    """Plays the unindented lines. If the player fails, the last line reports that."""
     script = ''.join(f'{line}\n' for line in lines if not line.startswith(' '))
     ran = subprocess.run([player], input=script, text=True, capture_output=True)
     failure = [f' exit code {ran.returncode}: {ran.stderr.strip()}'] if ran.returncode else []
@@ -38,7 +38,7 @@ def in_words(line: str) -> str:
 
 
 def difference(wanted: list[str], found: list[str]) -> str:
-    """The first one; empty if there is none."""
+    """Describes the first difference, or returns an empty string if there is none."""
     script = step = ''
     for number, (one, other) in enumerate(zip_longest(wanted, found, fillvalue='nothing'), 1):
         if one != other:
@@ -50,7 +50,7 @@ def difference(wanted: list[str], found: list[str]) -> str:
 
 
 def kinds_missing(player: Path, lines: list[str]) -> list[str]:
-    """Commands and outcomes by their places in the variants, tables by their numbers."""
+    """Lists the commands and outcomes (by variant index) and tables (by number) that the lines lack."""
     commands, outcomes, tables = map(int, subprocess.check_output([player, '--kinds']).split())
     missing = {*(f'command {each}' for each in range(commands)),
                *(f'outcome {each}' for each in range(outcomes)),

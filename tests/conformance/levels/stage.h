@@ -10,12 +10,13 @@
 #include "statemachine/limits.h"
 #include "statemachine/types.h"
 
-// What gavel-draw and gavel-play must agree on. It compiles with the sources of every level.
+// This header holds what gavel-draw and gavel-play must agree on. It must compile with the sources
+// of every level.
 namespace gavel::levels {
 
 using statemachine::Limits;
 
-// Every field of Limits, by the name that scripts give it.
+// These tables map the names that scripts use to the fields of Limits.
 inline constexpr auto counted_limits =
     std::to_array<std::pair<std::string_view, std::uint64_t Limits::*>>(
         {{"sessions", &Limits::sessions},
@@ -65,7 +66,7 @@ void for_each_limit(Visit visit) {
     for (const auto& [name, field] : timed_limits) visit(name, field);
 }
 
-// Those of level 3. A template, for the sources of older levels lack them.
+// Visits the limits of level 3. `Of` is a parameter because the sources of older levels lack them.
 template <class Visit, class Of = Limits>
 void for_each_access_limit(Visit visit) {
     if constexpr (requires { &Of::policies; }) {
@@ -76,7 +77,7 @@ void for_each_access_limit(Visit visit) {
     }
 }
 
-// The limits of level 8.
+// Visits the limits of level 8.
 template <class Visit, class Of = Limits>
 void for_each_sequence_limit(Visit visit) {
     if constexpr (requires { &Of::client_bytes; }) {
@@ -86,7 +87,7 @@ void for_each_sequence_limit(Visit visit) {
     }
 }
 
-inline std::vector<statemachine::Member> founders() {
+inline std::vector<statemachine::Member> initial_members() {
     return {{.id = 1, .name = "n1", .peer_address = "n1"},
             {.id = 2, .name = "n2", .peer_address = "n2"},
             {.id = 3, .name = "n3", .peer_address = "n3"}};

@@ -1,4 +1,4 @@
-"""This build beside the state machine of each level's commit, on commands that are drawn now."""
+"""Compares this build with the state machine of each level's commit, on newly generated commands."""
 import time
 
 import pytest

@@ -1,4 +1,4 @@
-"""This build does what the program of each level did."""
+"""This build must reproduce what the program of each level did."""
 import re
 
 import pytest

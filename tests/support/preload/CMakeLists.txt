@@ -1,4 +1,5 @@
-# Libraries for LD_PRELOAD. They have no sanitizer, because released programs load them, too.
+# These libraries are for LD_PRELOAD. They have no sanitizer, because released programs load them
+# too.
 function(gavel_preload name source)
   add_library(${name} MODULE ${source})
   set_target_properties(${name} PROPERTIES PREFIX ""

@@ -1,5 +1,4 @@
-// For LD_PRELOAD: LMDB alone is told that the machine has pages of 64 KiB, as some arm64 kernels
-// do.
+// This LD_PRELOAD library reports a page size of 64 KiB to LMDB only, as some arm64 kernels have.
 
 #include <dlfcn.h>
 #include <unistd.h>

@@ -1,6 +1,6 @@
-// Sets the wall clock of a process back by GAVEL_SECONDS_AGO, by LD_PRELOAD; or by the number in
-// the file GAVEL_CLOCK_FILE, which may be replaced at any time. With libfaketime a gaveld never
-// gets ready.
+// This LD_PRELOAD library sets the wall clock back by GAVEL_SECONDS_AGO, or by the number in the
+// file GAVEL_CLOCK_FILE, which may be replaced at any time. libfaketime is not used because gaveld
+// never becomes ready under it.
 
 #include <fcntl.h>
 #include <sys/syscall.h>

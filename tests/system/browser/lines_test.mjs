@@ -1,4 +1,4 @@
-// api/ui/lines.js, with every short text of the characters that matter.
+// Tests api/ui/lines.js with every short text made of the characters that matter.
 
 import assert from 'node:assert/strict';
 import test from 'node:test';

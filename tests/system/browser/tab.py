@@ -80,7 +80,7 @@ class Tab:
     def misses(self, words: str) -> None:
         await_that(f'the page does not say {words}', lambda: words not in self.text())
 
-    def is_dead(self, button: str) -> bool:
+    def is_disabled(self, button: str) -> bool:
         return bool(self.script('return [...document.querySelectorAll("button")]'
                                 '.findLast((each) => each.textContent === arguments[0]).disabled', button))
 
@@ -119,9 +119,9 @@ class Tab:
         self.driver.execute_cdp_cmd('Emulation.setEmulatedMedia', {
             'features': [{'name': 'prefers-color-scheme', 'value': scheme}]})
 
-    def examine(self, name: str) -> None:
+    def check_layout(self, name: str) -> None:
         """Checks contrast, page width and the size of touch targets."""
-        self.script(Path(__file__).with_name('looks.js').read_text())
+        self.script(Path(__file__).with_name('layout.js').read_text())
         for width, scheme in ((390, 'dark'), (390, 'light'), (1280, 'dark'), (1280, 'light')):
             self.resize(width, scheme)
             if folder := os.environ.get('GAVEL_PICTURES'):

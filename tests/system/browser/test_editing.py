@@ -10,7 +10,7 @@ from system.browser.tab import Tab
 JSON = 'application/json'
 
 
-def test_a_value_is_changed_against_a_schema_and_a_faster_writer_and_back(run: Run) -> None:
+def test_an_edit_handles_a_schema_a_conflicting_write_and_a_rollback(run: Run) -> None:
     with Cluster(run) as cluster, Tab(cluster.members[0]) as tab:
         cluster.start()
         member, key = cluster.members[1], 'app/web/limits'
@@ -22,10 +22,10 @@ def test_a_value_is_changed_against_a_schema_and_a_faster_writer_and_back(run: R
         tab.press('app/')
         tab.press('web/')
         tab.sees('deploy-bot', 'release 4.11', f'{len(first)} bytes')
-        tab.examine('folder')
+        tab.check_layout('folder')
         tab.press('limits')
         tab.sees('12345678901234567890.10', 'Schema')
-        tab.examine('key')
+        tab.check_layout('key')
 
         tab.press('Edit…')
         tab.type_over(first.decode().replace('100', '"many"'))
@@ -40,19 +40,19 @@ def test_a_value_is_changed_against_a_schema_and_a_faster_writer_and_back(run: R
         tab.press('Review changes')
         put(member, key, first.replace(b'100', b'120'), JSON, 'bob')
         tab.sees('bob saved version 2 while you were editing', '"rate": 250', '"rate": 120')
-        assert tab.is_dead('Save version 2')
-        tab.examine('faster')
+        assert tab.is_disabled('Save version 2')
+        tab.check_layout('faster')
         tab.press('Compare with version 2')
         tab.enter('[name=reason]')
         tab.type('für die Spitzen', Keys.TAB, 'ada')
-        tab.examine('change')
+        tab.check_layout('change')
         tab.press('Save version 3')
         tab.sees('was saved as version 3', 'für die Spitzen')
         assert value_of(member, key) == first.replace(b'100', b'250')
         assert call(member, 'GET', f'history?key={key}')['changes'][0]['author'] == 'ada'
 
         tab.go(f'config/{key}?at={revision}', 'This is version 1', 'The current version is 3')
-        tab.examine('old-version')
+        tab.check_layout('old-version')
         tab.press('Roll back to version 1…')
         tab.type(Keys.ENTER, Keys.ENTER)
         tab.press('Cancel')
@@ -81,14 +81,14 @@ def test_a_draft_stays_when_the_version_in_the_address_turns_old(run: Run) -> No
         put(member, 'a', b'two', 'text/plain', 'bob')
         tab.sees('bob saved version 2 while you were editing')
         tab.type('ne')
-        tab.examine('draft-beside-old')
+        tab.check_layout('draft-beside-old')
         tab.press('Compare with version 2')
         tab.press('Save version 3')
         tab.sees('was saved as version 3')
         assert value_of(member, 'a') == b'mine'
 
 
-def test_bytes_stay(run: Run) -> None:
+def test_an_edit_preserves_bytes_that_it_does_not_change(run: Run) -> None:
     with Cluster(run) as cluster, Tab(cluster.members[0]) as tab:
         cluster.start()
         member = cluster.members[0]
@@ -123,7 +123,7 @@ def test_bytes_stay(run: Run) -> None:
             tab.sees(shown)
 
 
-def test_an_answer_that_did_not_come_is_asked_for_again(run: Run) -> None:
+def test_a_write_whose_response_was_lost_is_retried_safely(run: Run) -> None:
     faults = FaultPlan()
     faults.inject(Fault.DELAY_RESPONSE | Fault.LOSE_RESPONSE, b'PUT ')
     with Cluster(run) as cluster, Proxy(cluster.members[0].port, faults=faults) as proxy:
@@ -203,7 +203,7 @@ def test_users_text_is_text_on_every_view(run: Run) -> None:
             tab.sees(shown, *words, within='main')
             assert not tab.script('return document.querySelector("img")') and '\u202e' not in tab.text()
             assert '\u202e' not in tab.driver.title
-            tab.examine(f'hostile-{view}')
+            tab.check_layout(f'hostile-{view}')
 
         tab.go('', 'Recent changes')
         arrives('overview')

@@ -75,7 +75,7 @@ def test_a_page_with_ten_waiters_starves_neither_them_nor_its_keep_alives(run: R
         assert page.run('await Promise.all(waiters); return [served, most]') == [order, 3]
 
 
-def test_a_page_that_takes_turns_does_not_ask_to_lose_its_place(run: Run) -> None:
+def test_a_waiting_page_does_not_set_leave_after(run: Run) -> None:
     with page_for(run, PLAIN) as (page, setup):
         setup.ask('PUT', '/v1/locks/deploy?ttl=5m')
         page.run('gavel.acquire("deploy", {session: await gavel.session()})')

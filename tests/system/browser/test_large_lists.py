@@ -45,7 +45,7 @@ def test_of_100000_locks_it_shows_a_page_and_finds_any(run: Run) -> None:
         tab.go('', 'job/099999', 'worker-99000')
         tab.press('All locks')
         tab.sees('Showing 200. Type more', 'job/000199')
-        tab.examine('locks')
+        tab.check_layout('locks')
         tab.enter('#prefix')
         tab.type('job/07777')
         tab.sees('10 locks', 'job/077779')
@@ -57,16 +57,16 @@ def test_of_100000_locks_it_shows_a_page_and_finds_any(run: Run) -> None:
         tab.sees('Held by worker-54000')
 
 
-def stir(member: Member, sessions: list[str], turn: int) -> list[str]:
+def churn(member: Member, sessions: list[str], turn: int) -> list[str]:
     """Passes the lock to the next waiter, and creates and deletes names. Returns the new queue."""
     call(member, 'DELETE', f'sessions/{sessions[0]}')
-    newcomer = open_session(member, f'{"long-" * (turn % 9)}host:{turn}')
-    hold(member, f'app/{turn % 7}-{turn}', newcomer)
-    wait_for(member, 'app/deploy', newcomer)
+    joiner = open_session(member, f'{"long-" * (turn % 9)}host:{turn}')
+    hold(member, f'app/{turn % 7}-{turn}', joiner)
+    wait_for(member, 'app/deploy', joiner)
     put(member, 'app/value', b'v' * (1 + turn % 30), author='a' * (turn % 50), reason='why ' * (turn % 40))
     put(member, f'app/{turn % 3}-{turn}', b'v')
     member.ask('DELETE', f'/v1/config/app/{(turn - 3) % 3}-{turn - 3}')
-    return [*sessions[1:], newcomer]
+    return [*sessions[1:], joiner]
 
 
 def test_no_link_moves_in_30_seconds_of_changes(run: Run) -> None:
@@ -77,7 +77,7 @@ def test_no_link_moves_in_30_seconds_of_changes(run: Run) -> None:
         hold(member, 'app/deploy', sessions[0])
         for session in sessions[1:]:
             wait_for(member, 'app/deploy', session)
-        sessions, turn = stir(member, sessions, 0), 0
+        sessions, turn = churn(member, sessions, 0), 0
         views = {'': 'Held for', 'locks': 'Held for', 'locks/app/deploy': 'renewed',
                  'config/app/': 'Modified', 'config/app/value': 'Versions'}
         for width in (1280, 390):
@@ -88,7 +88,7 @@ def test_no_link_moves_in_30_seconds_of_changes(run: Run) -> None:
                 tab.script(WATCH_PLACES)
                 end = time.monotonic() + 3
                 while time.monotonic() < end:
-                    sessions, turn = stir(member, sessions, turn + 1), turn + 1
+                    sessions, turn = churn(member, sessions, turn + 1), turn + 1
                 tab.sees(' new')
                 assert not (moved := tab.script('return [...moved, ...gone()]')), (place, width, moved)
         tab.go('config/app/', 'Modified')
@@ -117,7 +117,7 @@ def test_what_the_pointer_rests_on_stays_there_when_findings_come_and_go(run: Ru
         assert abs(tab.script(place, link) - before) <= 1
 
 
-def test_a_hidden_tab_lets_go_of_its_stream(run: Run) -> None:
+def test_a_hidden_tab_closes_its_stream(run: Run) -> None:
     with Cluster(run) as cluster, Tab(cluster.members[0]) as tab:
         cluster.start()
         member = cluster.members[0]

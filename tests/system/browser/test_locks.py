@@ -17,7 +17,7 @@ def test_a_new_cluster_says_what_to_type_and_follows(run: Run) -> None:
     with Cluster(run, options=['--cluster-name=production']) as cluster, Tab(cluster.members[0]) as tab:
         cluster.start()
         tab.go('', 'All 3 members are healthy', 'The cluster is empty', 'gavel playground', 'production')
-        tab.examine('empty')
+        tab.check_layout('empty')
         tab.press('Copy')
         tab.sees('Copied')
         put(cluster.members[1], 'app/motd', b'Good morning', author='ada', reason='a first try')
@@ -36,19 +36,19 @@ def test_a_hanging_lock_is_found_and_released_by_force(run: Run) -> None:
             wait_for(member, lock, session)
         tab.go('', 'Contended locks', 'deploy/web', 'build-7:7410')
         assert tab.text().index('deploy/web') < tab.text().index('leader/scheduler')
-        tab.examine('overview')
+        tab.check_layout('overview')
 
         tab.press('deploy/web')
         tab.sees('Held by build-7:7410', '2 waiters', 'Session renewed', 'PID 7410 on build-7')
         assert tab.focused() == 'H1 deploy/web'
-        tab.examine('lock')
+        tab.check_layout('lock')
         tab.press('Force release…')
         tab.sees('may keep running', 'TERM, then KILL', 'build-2:2410 acquires the lock', within='dialog')
         tab.type(Keys.ESCAPE)
         await_that('the focus returns', lambda: tab.focused() == 'BUTTON Force release…')
         tab.type(Keys.ENTER, "it's off + gone")
         tab.sees(f"gavel locks break deploy/web --token {token} --session {holder} --reason 'it'\\''s off")
-        tab.examine('release')
+        tab.check_layout('release')
         assert not tab.writes()
         tab.press('Release from build-7:7410')
         tab.sees('The lock was released from build-7:7410', 'Held by build-2:2410', "it's off + gone",
@@ -58,15 +58,15 @@ def test_a_hanging_lock_is_found_and_released_by_force(run: Run) -> None:
         tab.press('Force release…')
         call(member, 'DELETE', f'sessions/{first}')
         tab.sees('build-2:2410 no longer holds the lock', within='dialog')
-        assert tab.is_dead('Release from build-2:2410') and tab.writes() == ['DELETE']
+        assert tab.is_disabled('Release from build-2:2410') and tab.writes() == ['DELETE']
         tab.go(f'locks/deploy/web?token={token}', 'which no current holder has')
         tab.go(f'sessions/{standby}', 'Locks held', 'deploy/web', 'leader/scheduler')
-        tab.examine('session')
+        tab.check_layout('session')
         call(member, 'DELETE', f'sessions/{standby}')
         tab.sees('It may have expired or been closed')
 
 
-def test_those_who_share_a_lock_stay_named_and_a_delay_is_no_freedom(run: Run) -> None:
+def test_shared_holders_stay_listed_and_a_lock_delay_is_shown(run: Run) -> None:
     with Cluster(run) as cluster, Tab(cluster.members[0]) as tab:
         cluster.start()
         member = cluster.members[0]
@@ -78,14 +78,14 @@ def test_those_who_share_a_lock_stay_named_and_a_delay_is_no_freedom(run: Run) -
         tab.sees('The other holders keep the lock')
         call(member, 'DELETE', f'sessions/{bob}')
         tab.sees('The holders or the queue have changed', 'Has released the lock.')
-        assert tab.is_dead('Release from ann') and 'bob' in tab.text('.gone')
+        assert tab.is_disabled('Release from ann') and 'bob' in tab.text('.gone')
 
         brief = call(member, 'POST', 'sessions', {'ttl': '2s', 'lock_delay': '60s'})['id']
         hold(member, 'delayed', brief)
         tab.go('locks', 'lock delay')
 
 
-def test_a_holder_that_falls_silent_is_told_without_a_request(run: Run) -> None:
+def test_a_holder_without_keep_alives_is_shown_without_a_request(run: Run) -> None:
     with Cluster(run) as cluster, Tab(cluster.members[0]) as tab:
         cluster.start()
         command = [f'{run.programs}/gavel', f'--endpoint=127.0.0.1:{cluster.members[0].port}', 'lock',

@@ -18,21 +18,21 @@ def test_a_killed_member_is_replaced_step_by_step(run: Run) -> None:
         cluster.members.remove(lost)
         tab.sees('n3 is unreachable. The cluster is available, but cannot tolerate another failure.',
                  'n1 cannot reach this member')
-        tab.examine('missing')
+        tab.check_layout('missing')
         tab.press('Replace n3')
         tab.sees('Unreachable for',
                  f'gaveld --name n4 --join http://127.0.0.1:{first.port} --join-as learner')
-        assert tab.is_dead('Replace…')
-        tab.examine('member')
+        assert tab.is_disabled('Replace…')
+        tab.check_layout('member')
 
         cluster.add('learner').start()
         tab.sees('Done. A new member has joined: n4.', 'Done. n4 has caught up.')
         tab.press('Replace n3 with n4…')
         tab.sees('n1, n2, n4', 'gavel member replace 1,2,4 --epoch', within='dialog')
-        tab.examine('replace')
+        tab.check_layout('replace')
         call(first, 'POST', 'members', {'name': 'n9', 'peer_address': '127.0.0.1:9'})
         tab.sees('The members have changed')
-        assert tab.is_dead('Replace n3 with n4') and not tab.writes()
+        assert tab.is_disabled('Replace n3 with n4') and not tab.writes()
         call(first, 'DELETE', 'members/5')
         tab.press('Cancel')
         tab.misses('n9')
@@ -46,7 +46,7 @@ def test_a_killed_member_is_replaced_step_by_step(run: Run) -> None:
         tab.sees('All 3 members are healthy', 'n3 was removed its disk is lost')
         tab.press('Members')
         tab.sees('Cluster members')
-        tab.examine('members')
+        tab.check_layout('members')
 
 
 def test_a_plan_that_counts_a_missing_member_cannot_be_carried_out(run: Run) -> None:
@@ -60,7 +60,7 @@ def test_a_plan_that_counts_a_missing_member_cannot_be_carried_out(run: Run) -> 
         tab.go('members/n2', 'n4 has caught up')
         tab.press('Replace n2 with n4…')
         tab.sees('removed permanently', within='dialog')
-        assert '3 of 3' not in tab.text('dialog') or tab.is_dead('Replace n2 with n4')
+        assert '3 of 3' not in tab.text('dialog') or tab.is_disabled('Replace n2 with n4')
 
 
 def test_without_a_majority_nothing_can_be_pressed(run: Run) -> None:
@@ -76,16 +76,16 @@ def test_without_a_majority_nothing_can_be_pressed(run: Run) -> None:
         assert tab.text('#said') == 'No leader is reachable. Changes are disabled.'
         assert tab.script('return [...document.querySelectorAll(".advice a")].map((each) => each.href)') == [
             f'http://127.0.0.1:{each.port}/' for each in others]
-        tab.examine('no-majority')
+        tab.check_layout('no-majority')
         tab.go('locks/l', 'Held by holder', 'cannot reach a leader')
-        assert tab.is_dead('Force release…')
+        assert tab.is_disabled('Force release…')
         tab.go('config/a', 'kept', 'No leader is reachable')
-        assert tab.is_dead('Edit…')
+        assert tab.is_disabled('Edit…')
         cluster.start()
-        await_that('it can be pressed', lambda: not tab.is_dead('Edit…'))
+        await_that('it can be pressed', lambda: not tab.is_disabled('Edit…'))
 
 
-def test_behind_a_silent_member_ages_stand_still(run: Run) -> None:
+def test_ages_freeze_while_the_member_is_unresponsive(run: Run) -> None:
     with Cluster(run) as cluster, Tab(cluster.members[0]) as tab:
         cluster.start()
         first = cluster.members[0]
@@ -101,14 +101,14 @@ def test_behind_a_silent_member_ages_stand_still(run: Run) -> None:
                 return len(times) > 2
 
             await_that('the clock goes on', have_seconds_passed)
-            assert tab.text('main') == view and tab.is_dead('Force release…')
-            tab.examine('silent')
+            assert tab.text('main') == view and tab.is_disabled('Force release…')
+            tab.check_layout('silent')
             first.send(signal.SIGCONT)
             cluster.start()
             await_that('it answers', lambda: tab.text('#band') == '')
 
 
-def test_an_alarm_of_another_member_is_told(run: Run) -> None:
+def test_an_alarm_of_another_member_is_shown(run: Run) -> None:
     with Cluster(run) as cluster, Tab(cluster.members[0]) as tab:
         cluster.start()
         tab.go('', 'All 3 members are healthy')
@@ -119,4 +119,4 @@ def test_an_alarm_of_another_member_is_told(run: Run) -> None:
         labels = tab.script(rows + '.map((row) => [row.querySelector("a")?.innerText, '
                                    'row.querySelector(".alarm-code").innerText])')
         assert ['n3', 'data-file-removed'] in labels, labels
-        tab.examine('alarm')
+        tab.check_layout('alarm')

@@ -12,7 +12,7 @@ def sign_in(tab: Tab, token: str) -> None:
     tab.type(token, Keys.ENTER)
 
 
-def test_the_page_shows_what_a_token_may_see_and_do(run: Run) -> None:
+def test_the_web_ui_shows_what_a_token_may_see_and_do(run: Run) -> None:
     with AccessCluster(run) as cluster, Tab(cluster.members[0]) as tab:
         cluster.deny_by_default()
         reader = cluster.enrol('reader', {'config': 'app/', 'allow': ['read']},
@@ -23,7 +23,7 @@ def test_the_page_shows_what_a_token_may_see_and_do(run: Run) -> None:
         cluster.root.call('PUT', 'locks/app/deploy?ttl=10m')
 
         tab.go('', 'Authentication required')
-        tab.examine('token')
+        tab.check_layout('token')
         sign_in(tab, 'wrong')
         tab.sees('The access token is not valid')
         sign_in(tab, cluster.enrol('nobody').token)
@@ -32,7 +32,7 @@ def test_the_page_shows_what_a_token_may_see_and_do(run: Run) -> None:
         tab.sees('Identity: reader', 'The cluster is available.', 'app/motd version 1',
                  'reader has no read permission on members')
         assert 'secret' not in tab.text()
-        tab.examine('reader')
+        tab.check_layout('reader')
         tab.go('locks/app/deploy', 'Session renewed', 'reader has no break permission on this lock')
         tab.go('config/secret/key', 'lacks')
         tab.go('config/app/motd', 'hello', 'reader has no write permission on this key')

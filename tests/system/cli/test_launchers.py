@@ -42,7 +42,7 @@ class Machine(UserEnvironment):
         subprocess.run(['mount', *options, 'none', where], check=True)
         self.callback(lambda: subprocess.run(['umount', '--lazy', where], check=True))
 
-    def await_the_end_of(self, command: int) -> None:
+    def await_release_and_exit(self, command: int) -> None:
         await_that('the lock is free', lambda: not self.is_held('a'), 9)
         assert not is_alive(command)
 
@@ -56,10 +56,10 @@ def test_under_sudo_the_command_may_ask_and_control_c_frees_the_lock(run: Run) -
         terminal.expect('got yes as 0')
         command = machine.pid_in('command')
         terminal.type('\x03')
-        machine.await_the_end_of(command)
+        machine.await_release_and_exit(command)
 
 
-def test_a_command_behind_sudo_ends_with_the_lock_or_the_user_is_told(run: Run) -> None:
+def test_a_command_under_sudo_is_killed_on_lock_loss_or_the_user_is_warned(run: Run) -> None:
     with Machine(run) as machine:
         words = [*AS_ANN, *machine.lock, '--ttl=3s', '--', 'sudo', 'sh', '-c', f'trap "" TERM HUP; {WORK}']
         terminal = Terminal(machine, *words)
@@ -103,7 +103,7 @@ def serve_ssh(machine: Machine) -> list[str]:
     return ssh
 
 
-def test_under_ssh_control_z_freezes_nothing_and_a_broken_line_frees_the_lock(run: Run) -> None:
+def test_under_ssh_control_z_freezes_nothing_and_a_disconnect_frees_the_lock(run: Run) -> None:
     with Machine(run) as machine:
         ssh = serve_ssh(machine)
         for end in 'key', 'line':
@@ -119,7 +119,7 @@ def test_under_ssh_control_z_freezes_nothing_and_a_broken_line_frees_the_lock(ru
                 terminal.type('\x03')
             else:
                 terminal.process.kill()
-            machine.await_the_end_of(command)
+            machine.await_release_and_exit(command)
 
 
 def remove_cgroup(cgroup: Path) -> None:

@@ -78,7 +78,7 @@ def test_prefer_names_the_users_that_require_would_cut_off(run: Run) -> None:
         assert alarm and 'the Unix socket' in alarm['values']['sources']
 
 
-def test_a_socket_that_another_user_could_have_made_is_passed_over(run: Run) -> None:
+def test_a_socket_that_another_user_could_have_created_is_ignored(run: Run) -> None:
     with TlsCluster(run, 1) as cluster:
         prepare(cluster, SERVICE)
         cluster.start()

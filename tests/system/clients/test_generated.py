@@ -42,8 +42,8 @@ def try_generator(name: str, command: str, modules: Path, folder: Path, member: 
     shutil.copy(GENERATORS / f'{name}.ts', folder / 'program.ts')
     for program, *words in (command.split(), COMPILE.split()):
         output_of(folder, modules / '.bin' / program, *words)
-    said = output_of(folder, 'node', 'compiled/program.js', f'http://127.0.0.1:{member.port}', name)
-    assert said.endswith('done\n'), (name, said)
+    output = output_of(folder, 'node', 'compiled/program.js', f'http://127.0.0.1:{member.port}', name)
+    assert output.endswith('done\n'), (name, output)
 
     # A client that corrupts a value when it writes might undo that when it reads.
     assert member.ask('GET', f'/v1/config/{name}/bytes').body == bytes(range(256)), name

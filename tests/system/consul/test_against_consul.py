@@ -9,8 +9,8 @@ import pytest
 from e2e.consul.agents import Agent, ConsulCluster, index_of
 from support.asking import Answer
 from support.run import Run
-from system.consul.drawing import Drawing, Drawn
-from system.consul.others import consul
+from system.consul.random_requests import RequestGenerator, Request
+from system.consul.servers import consul
 
 FIELDS = ['Content-Type', 'Allow', 'X-Consul-Knownleader']
 INDEX = r'((?:Create|Modify)Index": ?|current modify index | != |cas=)(\d\d+|[2-9])\b'
@@ -32,15 +32,15 @@ class Side:
             self.indexes.append(index[2])
         return f'{index[1]}<i{self.indexes.index(index[2])}>'
 
-    def ask(self, drawn: Drawn) -> tuple[Answer, str]:
-        body = self.filled(drawn.body.decode('latin-1')).encode('latin-1')
-        answer = self.agent.ask(drawn.method, self.filled(drawn.target), body)
-        if answer.ok and drawn.target == 'session/create':
+    def ask(self, request: Request) -> tuple[Answer, str]:
+        body = self.filled(request.body.decode('latin-1')).encode('latin-1')
+        answer = self.agent.ask(request.method, self.filled(request.target), body)
+        if answer.ok and request.target == 'session/create':
             self.sessions.append(answer.json()['ID'])
         text = answer.body.decode('latin-1')
         for number, session in enumerate(self.sessions):
             text = text.replace(session, f'<s{number}>')
-        if answer.ok and drawn.target.startswith(('session/list', 'session/node')):
+        if answer.ok and request.target.startswith(('session/list', 'session/node')):
             ids = [each['ID'] for each in answer.json()]
             assert ids == sorted(ids)
             text = str(sorted(re.findall(r'\{.*?\}', text)))
@@ -54,47 +54,47 @@ class Side:
         self.sessions, self.indexes = [], []
 
 
-def expect_index_fits(drawn: Drawn, answer: Answer, before: dict[str, Answer]) -> None:
+def expect_valid_index(request: Request, answer: Answer, before: dict[str, Answer]) -> None:
     """Checks the rules of indexes that blocking queries rely on. Consul's own index may decrease."""
-    if drawn.method != 'GET' or answer.status not in (200, 404) or 'X-Consul-Index' not in answer.headers:
+    if request.method != 'GET' or answer.status not in (200, 404) or 'X-Consul-Index' not in answer.headers:
         return
-    last = before.get(drawn.target, answer)
-    assert index_of(answer) >= index_of(last) + (answer.body != last.body), (drawn, last, answer)
-    before[drawn.target] = answer
-    if answer.ok and drawn.target.startswith('kv/') and not re.search('raw|keys|recurse', drawn.target):
+    last = before.get(request.target, answer)
+    assert index_of(answer) >= index_of(last) + (answer.body != last.body), (request, last, answer)
+    before[request.target] = answer
+    if answer.ok and request.target.startswith('kv/') and not re.search('raw|keys|recurse', request.target):
         assert index_of(answer) == answer.json()[0]['ModifyIndex']
 
 
-def compare_a_round(drawing: Drawing, theirs: Side, ours: Side) -> int:
+def compare_a_round(generator: RequestGenerator, theirs: Side, ours: Side) -> int:
     """Returns the number of requests. The round ends before a lock-delay could."""
-    story: list[str] = []
+    transcript: list[str] = []
     before: dict[str, Answer] = {}
     end = time.monotonic() + 30
-    while len(story) < 150 and time.monotonic() < end:
-        drawn = drawing.next()
-        expected, (answer, told) = theirs.ask(drawn)[1], ours.ask(drawn)
+    while len(transcript) < 150 and time.monotonic() < end:
+        request = generator.next()
+        expected, (answer, told) = theirs.ask(request)[1], ours.ask(request)
         if 'Conflicting flags' in expected:  # Gavel differs here: it omits the token.
             expected = expected.replace('&token=t', '')
-        story.append(f'{drawn.method} {drawn.target} {drawn.body!r}\n    {told}')
-        assert told == expected, '\n'.join([*story[-12:], f'Consul says:\n    {expected}'])
-        expect_index_fits(drawn, answer, before)
-        drawing.sessions = len(ours.sessions)
+        transcript.append(f'{request.method} {request.target} {request.body!r}\n    {told}')
+        assert told == expected, '\n'.join([*transcript[-12:], f'Consul says:\n    {expected}'])
+        expect_valid_index(request, answer, before)
+        generator.sessions = len(ours.sessions)
         for key, index in re.findall(r'"Key":("[^"]*")[^}]*"ModifyIndex":(<i\d+>)', told):
-            drawing.indexes[json.loads(key.encode('latin-1'))] = index
+            generator.indexes[json.loads(key.encode('latin-1'))] = index
     for side in theirs, ours:
         side.clear()
         side.agent.call('DELETE', 'kv/?recurse')
-    return len(story)
+    return len(transcript)
 
 
 @pytest.mark.campaign
-def test_the_answers_are_those_of_consul(run: Run) -> None:
+def test_the_responses_match_those_of_consul(run: Run) -> None:
     with ConsulCluster(run) as cluster, consul(cluster.folder) as real:
         theirs, ours = Side(real), Side(cluster.agent())
         requests, rounds, end = 0, 0, time.monotonic() + run.seconds
         while rounds < 12 or time.monotonic() < end:
             rounds += 1
-            requests += compare_a_round(Drawing(run.chance, f'round-{rounds}/'), theirs, ours)
+            requests += compare_a_round(RequestGenerator(run.chance, f'round-{rounds}/'), theirs, ours)
             if rounds % 4 == 0:
                 cluster.lose_leader(spares_first=True)
                 ours.agent.call('DELETE', 'kv/led')

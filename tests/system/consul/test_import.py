@@ -6,7 +6,7 @@ import os
 from e2e.consul.agents import Agent, ConsulCluster, losing_leaders, output_of
 from support.access import ALL_KEYS
 from support.run import Run
-from system.consul.others import consul, etcd, unpacked, zookeeper
+from system.consul.servers import consul, etcd, unpacked, zookeeper
 
 ZNODES = '''
 import sys, kazoo.client, kazoo.security
@@ -55,7 +55,7 @@ def test_from_consul_everything_is_kept(run: Run) -> None:
         assert keys_of(cluster.agent()) == keys_of(real)
 
 
-def test_from_etcd_keys_of_leases_stay_behind(run: Run) -> None:
+def test_from_etcd_keys_with_leases_are_skipped(run: Run) -> None:
     with ConsulCluster(run) as cluster, etcd(cluster.folder) as port:
         def etcdctl(*words: str) -> str:
             return output_of([unpacked('usr/bin/etcdctl'), f'--endpoints=127.0.0.1:{port}', *words])
@@ -120,12 +120,13 @@ def test_names_flags_and_types_come_out_as_meant(run: Run) -> None:
         assert 'held: belongs to a session' in cluster.gavel(command, typed=held)
         assert 'copied 1 key' in cluster.gavel(f'{command} --with-ephemeral', typed=held)
         assert agent.call('PUT', f'kv/held?acquire={agent.open_session()}', b'x')
-        said = cluster.gavel(f'{command} --with-ephemeral --overwrite', 115, held)
-        assert 'locked by a Consul session' in said
+        output = cluster.gavel(f'{command} --with-ephemeral --overwrite', 115, held)
+        assert 'locked by a Consul session' in output
 
         assert agent.call('PUT', 'kv/large?flags=1')
-        said = cluster.gavel(f'{command} --overwrite --skip-unfit', typed=export_of(large=('x' * 600_000, 0)))
-        assert 'too large' in said and 'copied 0 keys' in said
+        output = cluster.gavel(f'{command} --overwrite --skip-unfit',
+                               typed=export_of(large=('x' * 600_000, 0)))
+        assert 'too large' in output and 'copied 0 keys' in output
 
 
 def test_nothing_is_replaced_unseen_or_elsewhere(run: Run) -> None:
@@ -143,9 +144,9 @@ def test_nothing_is_replaced_unseen_or_elsewhere(run: Run) -> None:
                               {'config': 'full/', 'allow': ['read', 'write']}).token
         (cluster.folder / 'token').write_text(token)
         for flags in 0, 1:
-            said = cluster.gavel(command, 117, export_of(w_k=('2', flags), full_k=('', flags)),
-                                 GAVEL_TOKEN_FILE='token')
-            assert 'w/k' in said, said
+            output = cluster.gavel(command, 117, export_of(w_k=('2', flags), full_k=('', flags)),
+                                   GAVEL_TOKEN_FILE='token')
+            assert 'w/k' in output, output
             assert 'quota-exceeded' in cluster.gavel(command, 116, export_of(full_k=('', flags)),
                                                      GAVEL_TOKEN_FILE='token')
         cluster.gavel(f'{command} --overwrite', 117, export_of(w_k=('2', 0), full_k=('', 0)),
@@ -154,8 +155,8 @@ def test_nothing_is_replaced_unseen_or_elsewhere(run: Run) -> None:
         cluster.root.call('PUT', 'quotas/full/', {'keys': 70})
         too_many = export_of(**{f'full_{number}': ('', 0) for number in range(100)})
         assert 'copied 64 of 100' in cluster.gavel(command, 118, too_many, GAVEL_TOKEN_FILE='token')
-        said = cluster.gavel(f'sudo {command}', 117, export_of(a=('', 1)))
-        assert 'requires an access token' in said
+        output = cluster.gavel(f'sudo {command}', 117, export_of(a=('', 1)))
+        assert 'requires an access token' in output
 
         (cluster.folder / 'token').write_text(cluster.enrol('bob', ALL_KEYS, rate=2).token)
         cluster.gavel(command, typed=export_of(a=('', 1)), GAVEL_TOKEN_FILE='token')

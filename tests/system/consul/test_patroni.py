@@ -18,7 +18,7 @@ from support.asking import ask, await_that
 from support.checkout import ROOT
 from support.ports import free_ports
 from support.run import Run
-from system.consul.others import consul, is_listened_on, serving
+from system.consul.servers import consul, is_listened_on, serving
 
 PROGRAMS = '/usr/lib/postgresql/15/bin'
 # initdb refuses to run as root.

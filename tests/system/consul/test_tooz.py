@@ -5,7 +5,7 @@ import subprocess
 
 from e2e.consul.agents import ConsulCluster, losing_leaders
 from support.run import Run
-from system.consul.others import unpacked
+from system.consul.servers import unpacked
 
 
 def test_tooz_passes_its_own_tests(run: Run) -> None:

@@ -17,6 +17,6 @@ def links_of(shape: str, members: list[HostMember], chance: random.Random) -> li
     return [link for link in links if host in (link[:1] if shape == 'one way' else link)]
 
 
-def expect_to_end_as_removed(member: HostMember) -> None:
+def expect_exit_as_removed(member: HostMember) -> None:
     member.start()
     assert member.wait() == 0 and 'was removed from the cluster' in member.log()

@@ -46,7 +46,7 @@ class Load:
                 self.holds.append((token, granted, min(time.monotonic(), asked + TTL_S)))
             chance.choice(self.fleet.members).ask('DELETE', f'/v1/locks/a?token={token}', seconds=1)
 
-    def judge(self) -> None:
+    def check(self) -> None:
         assert self.holds and self.statuses[200] > 100
         assert set(self.statuses) <= {0, 200, 201, 404, 503, 504}, self.statuses
         for history in self.histories:

@@ -27,7 +27,7 @@ def test_all_move_with_a_new_list_and_remember_it(run: Run) -> None:
         fleet.start()
 
 
-def test_founders_and_newcomers_exchange_their_addresses(run: Run) -> None:
+def test_initial_and_joined_members_swap_their_addresses(run: Run) -> None:
     with NetworkCluster(run) as fleet:
         fleet.start()
         fleet.add()
@@ -39,7 +39,7 @@ def test_founders_and_newcomers_exchange_their_addresses(run: Run) -> None:
         fleet.start()
 
 
-def test_one_after_the_other_moves_by_its_listener_and_a_newcomer_takes_an_old_address(run: Run) -> None:
+def test_members_move_one_at_a_time_and_a_new_member_takes_an_old_address(run: Run) -> None:
     with NetworkCluster(run) as fleet:
         fleet.start()
         old = fleet.members[0].host.address
@@ -50,8 +50,8 @@ def test_one_after_the_other_moves_by_its_listener_and_a_newcomer_takes_an_old_a
         fleet.move([fleet.add()], [old])
         fleet.start()
 
-        code, said = fleet.gavel('member', 'add', 'n9', '--peer-address', fleet.members[0].peer_address)
-        assert code == 125 and 'members-refused' in said, said
+        code, output = fleet.gavel('member', 'add', 'n9', '--peer-address', fleet.members[0].peer_address)
+        assert code == 125 and 'members-refused' in output, output
 
 
 def test_a_dead_process_is_noticed_though_its_old_address_is_silent(run: Run) -> None:
@@ -96,7 +96,7 @@ def test_a_member_that_moved_without_saying_so_is_warned(run: Run) -> None:
         fleet.start()
 
 
-def test_recovery_knocks_where_members_have_moved_to(run: Run) -> None:
+def test_recovery_probes_the_addresses_that_members_have_moved_to(run: Run) -> None:
     with NetworkCluster(run) as fleet:
         fleet.start()
         first, second, third = fleet.members
@@ -105,8 +105,8 @@ def test_recovery_knocks_where_members_have_moved_to(run: Run) -> None:
         fleet.start()
         first.stop()
         second.stop()
-        code, said = fleet.recover_alone(first, third.status()['cluster_id'])
-        assert code == 1 and f'a process responds at {third.peer_address}' in said, said
+        code, output = fleet.recover_alone(first, third.status()['cluster_id'])
+        assert code == 1 and f'a process responds at {third.peer_address}' in output, output
 
 
 def test_an_address_that_comes_late_is_served(run: Run) -> None:

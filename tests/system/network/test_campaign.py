@@ -12,7 +12,7 @@ from support.asking import await_that
 from support.hosts import HostMember, NetworkCluster
 from support.namespaces import HOSTS
 from support.run import Run
-from system.network.helpers import SHAPES, expect_to_end_as_removed, links_of
+from system.network.helpers import SHAPES, expect_exit_as_removed, links_of
 from system.network.load import Load
 
 pytestmark = pytest.mark.namespace(HOSTS)
@@ -24,7 +24,7 @@ class Campaign:
     def __init__(self, fleet: NetworkCluster, pool: ThreadPoolExecutor) -> None:
         self.fleet, self.pool, self.chance = fleet, pool, fleet.run.chance
         self.steps = [self.join, self.move_one, self.remove, self.cut, self.replace, self.move_all,
-                      self.remove_an_absent_one, self.change_a_role, self.kill]
+                      self.remove_offline_member, self.change_a_role, self.kill]
         self.done: Counter[str] = Counter()
         self.heals_s: list[float] = []
         self.left_addresses: list[str] = []
@@ -43,7 +43,7 @@ class Campaign:
     def some(self, among: list[HostMember]) -> list[HostMember]:
         return self.chance.sample(among, self.chance.randint(1, len(among)))
 
-    def accident(self, members: list[HostMember], chance: random.Random) -> None:
+    def fault(self, members: list[HostMember], chance: random.Random) -> None:
         kind, seconds = chance.choice(['freeze', 'crash', 'partition', 'none']), chance.uniform(0.1, 2)
         self.done[f'accident: {kind}'] += 1
         time.sleep(chance.uniform(0, 0.08))
@@ -65,7 +65,7 @@ class Campaign:
         """Retries a change during a fault until it succeeds, and then kills the removed members at once."""
         fleet = self.fleet
         staying = [each for each in fleet.members if each not in leaving]
-        accident = self.pool.submit(self.accident, self.some(staying), random.Random(self.chance.random()))
+        fault = self.pool.submit(self.fault, self.some(staying), random.Random(self.chance.random()))
 
         def succeeds() -> bool:
             urls = [each.url for each in self.chance.sample(fleet.members, len(fleet.members))]
@@ -75,7 +75,7 @@ class Campaign:
             for member in leaving:
                 assert member.stop(signal.SIGKILL) in (0, -signal.SIGKILL)
         finally:
-            accident.result()
+            fault.result()
         for member in leaving:
             self.left_addresses.append(member.host.address)
             fleet.discard(member)
@@ -105,7 +105,7 @@ class Campaign:
         member = self.chance.choice(self.fleet.members)
         self.change(['member', 'rm', member.name], [member])
 
-    def remove_an_absent_one(self) -> None:
+    def remove_offline_member(self) -> None:
         self.add('voter', 4 - len(self.fleet.members))
         member = self.chance.choice(self.fleet.members)
         member.kill()
@@ -113,7 +113,7 @@ class Campaign:
         self.change(['member', 'rm', member.name], [])
         if self.chance.random() < 0.5:
             self.fleet.move([member])
-        expect_to_end_as_removed(member)
+        expect_exit_as_removed(member)
         self.fleet.discard(member)
 
     def replace(self) -> None:
@@ -158,7 +158,7 @@ class Campaign:
 
 
 @pytest.mark.campaign
-def test_operators_and_accidents_break_nothing(run: Run) -> None:
+def test_operator_actions_and_faults_break_nothing(run: Run) -> None:
     with NetworkCluster(run, log_retention='2000') as fleet, ThreadPoolExecutor(8) as pool:
         fleet.start()
         load, campaign = Load(fleet), Campaign(fleet, pool)
@@ -174,4 +174,4 @@ def test_operators_and_accidents_break_nothing(run: Run) -> None:
                   f'{len(load.holds)} grants; longest waits after a cut {sorted(campaign.heals_s)[-5:]} s')
         for client in clients:
             client.result()
-        load.judge()
+        load.check()

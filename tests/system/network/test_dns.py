@@ -25,7 +25,7 @@ def test_all_move_and_their_names_follow(run: Run) -> None:
         fleet.start()
 
 
-def test_members_restart_and_move_while_the_name_server_is_silent(run: Run) -> None:
+def test_members_restart_and_move_while_dns_is_unresponsive(run: Run) -> None:
     with NetworkCluster(run, by_name=True) as fleet:
         fleet.start()
         fleet.dns_server.is_silent = True
@@ -37,7 +37,7 @@ def test_members_restart_and_move_while_the_name_server_is_silent(run: Run) -> N
         assert fleet.members[0].wait(SOONER_THAN_A_LOOKUP_S) == 0
 
 
-def test_a_slow_name_server_and_dead_addresses_only_cost_time(run: Run) -> None:
+def test_slow_dns_and_dead_addresses_only_cost_time(run: Run) -> None:
     with NetworkCluster(run, by_name=True) as fleet:
         fleet.dns_server.delay_s = 2.5
         for addresses in fleet.dns_server.names.values():
@@ -49,7 +49,7 @@ def test_a_slow_name_server_and_dead_addresses_only_cost_time(run: Run) -> None:
         fleet.do('lock', 'a', '--ttl', '6s', '--', 'sleep', '6', urls=['n1.test'])
 
 
-def test_a_lock_outlasts_its_member_beside_a_silent_name_server(run: Run) -> None:
+def test_a_lock_outlasts_its_member_while_dns_is_unresponsive(run: Run) -> None:
     with NetworkCluster(run) as fleet:
         fleet.start()
         first, _, third = fleet.members
@@ -116,7 +116,7 @@ def test_a_lookup_holds_up_no_signal(run: Run) -> None:
             assert member.wait(SOONER_THAN_A_LOOKUP_S) == code
 
 
-def test_recovery_takes_no_failed_lookup_for_a_dead_member(run: Run) -> None:
+def test_recovery_does_not_mistake_a_failed_lookup_for_a_dead_member(run: Run) -> None:
     with NetworkCluster(run, by_name=True) as fleet:
         fleet.start()
         first = fleet.members[0]
@@ -125,8 +125,8 @@ def test_recovery_takes_no_failed_lookup_for_a_dead_member(run: Run) -> None:
         fleet.dns_server.names.clear()
         for fleet.dns_server.is_silent in False, True:
             began = time.monotonic()
-            code, said = fleet.recover_alone(first, cluster)
-            assert code == 1 and 'cannot check n1.test:7500' in said, said
+            code, output = fleet.recover_alone(first, cluster)
+            assert code == 1 and 'cannot check n1.test:7500' in output, output
             assert time.monotonic() - began < 20, 'three lookups, one after the other, take 30 s'
         assert fleet.recover_alone(first, cluster, '--force')[0] == 0
 
@@ -182,7 +182,7 @@ def test_names_compare_without_case(run: Run) -> None:
         assert 'members-refused' in fleet.gavel('member', 'add', 'n4', '--peer-address', 'N1.TEST:7500')[1]
 
 
-def test_founders_show_the_lists_in_which_they_differ(run: Run) -> None:
+def test_initial_members_log_their_differing_member_lists(run: Run) -> None:
     with NetworkCluster(run, 2, by_name=True) as fleet:
         first, second = fleet.members
         second.set_option('initial-cluster', 'n1=n1.test:7501,n2=n2.test:7500')

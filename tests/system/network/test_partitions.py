@@ -14,7 +14,7 @@ pytestmark = pytest.mark.namespace(HOSTS)
 
 
 @pytest.mark.timed_campaign
-def test_service_is_back_soon_whatever_the_length_of_the_cut(run: Run) -> None:
+def test_service_resumes_soon_after_a_partition_of_any_length(run: Run) -> None:
     # The short run shares its CPUs with other tests, so its members get a longer timeout.
     timeout_s = 0.5 if run.long else 0.7
     cuts = [('all', 0.9), ('all', 1.6), ('all', 4.2), ('leader', 1.7), ('follower', 1.7), ('one way', 1.6)]
@@ -35,7 +35,7 @@ def test_service_is_back_soon_whatever_the_length_of_the_cut(run: Run) -> None:
     assert waits[-1][0] <= 1.5 * timeout_s
 
 
-def test_a_candidate_that_was_cut_off_stops_nobody_for_long(run: Run) -> None:
+def test_a_partitioned_candidate_does_not_block_the_cluster_for_long(run: Run) -> None:
     with NetworkCluster(run, 5, election_timeout='1s') as fleet:
         fleet.start()
         leader, candidate = fleet.members[0], fleet.members[-1]
@@ -68,7 +68,7 @@ def test_no_removal_relies_on_a_voter_that_only_the_leader_cannot_reach(run: Run
         await_that('it may go again', lambda: all(map(may_go, fleet.members)))
 
 
-def test_a_leader_may_neither_stop_nor_go_while_its_followers_are_apart(run: Run) -> None:
+def test_a_leader_may_not_stop_or_leave_while_its_followers_are_partitioned(run: Run) -> None:
     with NetworkCluster(run, election_timeout='2s') as fleet:
         fleet.start()
         leader, second, third = fleet.members
@@ -78,8 +78,8 @@ def test_a_leader_may_neither_stop_nor_go_while_its_followers_are_apart(run: Run
 
         await_that('it is known', lambda: b'unheard_by' in leader.ask('GET', '/v1/members').body, 40)
         for words in ['can-stop'], ['rm', '--dry-run', leader.name]:
-            code, said = fleet.gavel('member', *words, urls=[leader.url])
-            assert code != 0 and ' cannot reach ' in said, said
+            code, output = fleet.gavel('member', *words, urls=[leader.url])
+            assert code != 0 and ' cannot reach ' in output, output
         fleet.do('member', 'rm', '--dry-run', third.name, urls=[leader.url])
         fleet.network.heal()
         await_that('it may stop', lambda: fleet.gavel('member', 'can-stop', urls=[leader.url])[0] == 0)
@@ -95,7 +95,8 @@ def test_no_restart_hides_a_broken_link_from_a_removal(run: Run) -> None:
         def is_refused_for_the_link() -> bool:
             plan = first.ask('DELETE', '/v1/members/1?dry_run=true')
             assert b'"verdict":"safe"' not in plan.body, plan
-            return b') cannot reach' in plan.body  # The other one, or the leader if that one has taken over.
+            # The unreachable member is the other follower, or the old leader after a takeover.
+            return b') cannot reach' in plan.body
 
         for restarted in [second, third], [first]:
             for each in restarted:

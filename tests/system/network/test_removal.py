@@ -1,4 +1,4 @@
-"""Members join, are removed and come back."""
+"""Tests members that join, are removed and come back."""
 import json
 import signal
 import time
@@ -11,7 +11,7 @@ from support.hosts import HostMember, NetworkCluster
 from support.namespaces import HOSTS
 from support.network import ROUTER, fresh_address
 from support.run import Run
-from system.network.helpers import expect_to_end_as_removed
+from system.network.helpers import expect_exit_as_removed
 
 pytestmark = pytest.mark.namespace(HOSTS)
 
@@ -25,10 +25,11 @@ def test_a_replacement_succeeds_only_when_the_old_voters_may_go(run: Run) -> Non
             member.send(signal.SIGSTOP)
         old[0].write('kept', b'last')
         for _ in range(2):
-            code, said = fleet.gavel('member', 'replace', 'n4,n5,n6', '--force')
-            assert code == 125 and 'keep member 1 (n1), member 2 (n2), member 3 (n3) running' in said, said
+            code, output = fleet.gavel('member', 'replace', 'n4,n5,n6', '--force')
+            assert code == 125 and 'keep member 1 (n1), member 2 (n2), member 3 (n3) running' in output, \
+                output
 
-        # Meanwhile the removed ones send their clients on.
+        # In the meantime, the removed members send their clients elsewhere.
         for member in old:
             await_that('it has left', lambda: b'removed' in member.ask('GET', '/readyz').body)
             for method, target in (('PUT', 'config/a'), ('GET', 'config/a'), ('GET', 'watch?prefix=&wait=9s'),
@@ -44,24 +45,24 @@ def test_a_replacement_succeeds_only_when_the_old_voters_may_go(run: Run) -> Non
         assert fleet.do('get', 'kept').strip() == 'last'
 
 
-def test_a_leader_answers_for_its_own_removal_and_repeats_succeed(run: Run) -> None:
+def test_a_leader_confirms_its_own_removal_and_retries_succeed(run: Run) -> None:
     with NetworkCluster(run) as fleet:
         fleet.start()
-        leader, newcomer = fleet.members[0], fleet.add()
+        leader, joiner = fleet.members[0], fleet.add()
         for _ in range(2):
-            fleet.do('member', 'add', 'n4', '--voter', '--peer-address', newcomer.peer_address)
+            fleet.do('member', 'add', 'n4', '--voter', '--peer-address', joiner.peer_address)
             fleet.start()
         fleet.do('leader', 'transfer', 'n1')
-        said = fleet.do('member', 'rm', 'n1', urls=[leader.url])
+        output = fleet.do('member', 'rm', 'n1', urls=[leader.url])
         began = time.monotonic()
         fleet.do('put', 'a', 'b')
         assert time.monotonic() - began < 4, 'the first endpoint kept it waiting'
         assert leader.wait() == 0
-        assert fleet.do('member', 'rm', 'n1') == said == fleet.do('member', 'rm', '1')
+        assert fleet.do('member', 'rm', 'n1') == output == fleet.do('member', 'rm', '1')
         assert fleet.gavel('member', 'rm', '9')[0] == fleet.gavel('member', 'promote', 'n1')[0] == 125
 
 
-def test_a_repeated_addition_succeeds_beside_other_changes(run: Run) -> None:
+def test_a_retried_addition_succeeds_during_other_changes(run: Run) -> None:
     with NetworkCluster(run) as fleet, ThreadPoolExecutor(1) as pool:
         fleet.start()
         wish = json.dumps({'name': 'n4', 'peer_address': fleet.add().peer_address}).encode()
@@ -72,26 +73,26 @@ def test_a_repeated_addition_succeeds_beside_other_changes(run: Run) -> None:
                 assert fleet.members[2].ask('POST', '/v1/members', wish).status == 202
 
 
-def test_a_newcomer_tells_nothing_before_it_has_a_state(run: Run) -> None:
+def test_a_joining_member_serves_nothing_before_it_has_a_state(run: Run) -> None:
     with NetworkCluster(run) as fleet:
         fleet.start()
-        newcomer = fleet.add()
-        newcomer.set_option('peer-advertise', f'{fresh_address()}:7500')
-        newcomer.start()
-        newcomer.await_log('serving')
+        joiner = fleet.add()
+        joiner.set_option('peer-advertise', f'{fresh_address()}:7500')
+        joiner.start()
+        joiner.await_log('serving')
         for method, target in (('GET', '/readyz'), ('GET', '/v1/config/probe?consistency=stale'),
                                ('GET', '/v1/members'), ('GET', '/v1/members/1'),
                                ('POST', '/v1/members/4/demote?dry_run=true')):
-            assert newcomer.ask(method, target).status == 503, target
-        assert 'n4' in fleet.do('member', 'ls', urls=[newcomer.url, fleet.members[0].url])
+            assert joiner.ask(method, target).status == 503, target
+        assert 'n4' in fleet.do('member', 'ls', urls=[joiner.url, fleet.members[0].url])
         assert '(not-ready)' in fleet.gavel('doctor')[1]
 
-        newcomer.stop()
-        newcomer.set_option('peer-advertise', newcomer.peer_address)
+        joiner.stop()
+        joiner.set_option('peer-advertise', joiner.peer_address)
         fleet.start()
 
 
-def test_a_newcomer_joins_through_whichever_address_answers(run: Run) -> None:
+def test_a_new_member_joins_through_whichever_address_responds(run: Run) -> None:
     with NetworkCluster(run) as fleet:
         fleet.start()
         fleet.dns_server.is_silent = True
@@ -101,7 +102,7 @@ def test_a_newcomer_joins_through_whichever_address_answers(run: Run) -> None:
 
 
 def replace_all_while_one_is_down(fleet: NetworkCluster) -> tuple[HostMember, str]:
-    """Gives that one, and an address at which it will look for another."""
+    """Returns the member that was down, and an address at which it will look for a peer."""
     fleet.start()
     first, second, away = fleet.members
     address = first.host.address
@@ -116,26 +117,26 @@ def replace_all_while_one_is_down(fleet: NetworkCluster) -> tuple[HostMember, st
     return away, address
 
 
-def test_strangers_call_on_a_member_that_was_removed_while_it_was_down(run: Run) -> None:
+def test_new_members_notify_a_member_that_was_removed_while_it_was_down(run: Run) -> None:
     with NetworkCluster(run) as fleet:
         away, _ = replace_all_while_one_is_down(fleet)
         fleet.stop_one_by_one()
         fleet.start()
-        expect_to_end_as_removed(away)
+        expect_exit_as_removed(away)
 
 
-def test_a_removed_member_is_told_by_whoever_has_an_old_address(run: Run) -> None:
+def test_a_removed_member_is_notified_by_a_member_at_an_old_address(run: Run) -> None:
     with NetworkCluster(run) as fleet:
         away, address = replace_all_while_one_is_down(fleet)
         fleet.move([fleet.add()], [address])
         fleet.start()
         fleet.move([away])
-        expect_to_end_as_removed(away)
+        expect_exit_as_removed(away)
 
 
-def test_a_removed_member_is_told_by_whomever_its_options_name(run: Run) -> None:
+def test_a_removed_member_is_notified_by_a_member_that_its_options_name(run: Run) -> None:
     with NetworkCluster(run) as fleet:
         away, _ = replace_all_while_one_is_down(fleet)
         fleet.move([away])
         away.set_option('peer-addresses', f'n4={fleet.members[0].peer_address}')
-        expect_to_end_as_removed(away)
+        expect_exit_as_removed(away)

@@ -1,4 +1,4 @@
-# For `promtool test rules`: each case names all alerts that fire in it.
+# These cases are for `promtool test rules`. Each names all alerts that fire in it.
 rule_files: [../../../docs/monitoring/alerts.yml]
 evaluation_interval: 1m
 tests:

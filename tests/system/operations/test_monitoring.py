@@ -1,4 +1,4 @@
-"""The metrics, the alert rules and the dashboard, before Debian's Prometheus."""
+"""Tests the metrics, the alert rules and the dashboard with Debian's Prometheus."""
 import http.client
 import json
 import re
@@ -58,7 +58,7 @@ def test_a_wait_is_counted_apart_from_the_work_of_its_route(run: Run) -> None:
         assert 0.5 < samples['process_resident_memory_bytes'] / resident < 2
 
 
-def test_each_panel_has_data_and_no_alert_stirs_in_a_healthy_cluster(run: Run) -> None:
+def test_each_panel_has_data_and_no_alert_fires_in_a_healthy_cluster(run: Run) -> None:
     panels = json.loads((DOCS / 'monitoring/dashboard.json').read_text())['panels']
     with Cluster(run) as cluster:
         cluster.start()

@@ -1,4 +1,5 @@
-"""Debian's nginx and haproxy before three members: as docs/proxies.md sets them, and as they come."""
+"""Tests Debian's nginx and haproxy in front of three members, as docs/proxies.md configures them and with
+their defaults."""
 import contextlib
 import http.client
 import json
@@ -17,7 +18,7 @@ from support.cluster import Cluster
 from support.ports import free_ports, release_ports
 from support.run import Run
 
-# The addresses are those of the page.
+# These settings use the same addresses as docs/proxies.md.
 PLAIN = {
     'nginx': '''upstream gavel { server 10.0.0.1:7400; server 10.0.0.2:7400; server 10.0.0.3:7400; }
                 server { listen 127.0.0.1:7480; location / { proxy_pass http://gavel; } }''',
@@ -38,7 +39,7 @@ HAPROXY_DEFAULTS = '''defaults
 '''
 
 
-def settings_of_the_page(program: str) -> str:
+def documented_settings(program: str) -> str:
     page = (DOCS / 'proxies.md').read_text()
     [block] = re.findall(rf'^## {program}\n.*?^```\w+\n(.*?)^```$', page, re.M | re.S | re.I)
     return str(block)
@@ -50,7 +51,7 @@ def connect(port: int) -> http.client.HTTPConnection:
 
 @contextlib.contextmanager
 def proxy(cluster: Cluster, program: str, settings: str) -> Iterator[int]:
-    """Gives its port. Its complaints go to PROGRAM.log."""
+    """Runs the proxy and yields its port. Its errors go to PROGRAM.log."""
     ports, folder = free_ports(1), cluster.folder
     settings = settings.replace('127.0.0.1:7480', f'127.0.0.1:{ports[0]}')
     for number, member in enumerate(cluster.members, 1):
@@ -72,7 +73,7 @@ def proxy(cluster: Cluster, program: str, settings: str) -> Iterator[int]:
 
 
 def work_once(connection: http.client.HTTPConnection, name: str) -> None:
-    """Each step fails if it, or the one before, was done twice or not at all."""
+    """Each step fails if it, or the previous one, was executed twice or not at all."""
     def expect(method: str, target: str, body: object = None, **headers: str) -> Answer:
         answer = ask(connection, method, target, b'' if body is None else json.dumps(body).encode(),
                      {field.replace('_', '-'): value for field, value in headers.items()})
@@ -93,7 +94,7 @@ def work_once(connection: http.client.HTTPConnection, name: str) -> None:
 
 @contextlib.contextmanager
 def load_through(port: int) -> Iterator[Callable[[], None]]:
-    """No request may fail. Gives a function that waits until some more were answered."""
+    """Sends requests, none of which may fail. Yields a function that waits until more have succeeded."""
     rounds: list[int] = []
     is_over = threading.Event()
 
@@ -106,13 +107,13 @@ def load_through(port: int) -> Iterator[Callable[[], None]]:
     with ThreadPoolExecutor() as pool:
         workers = [pool.submit(work, worker) for worker in range(4)]
 
-        def goes_on() -> None:
+        def await_progress() -> None:
             enough = len(rounds) + 20
             await_that('requests go on', lambda: len(rounds) >= enough or any(w.done() for w in workers))
             assert len(rounds) >= enough
 
         try:
-            yield goes_on
+            yield await_progress
         finally:
             is_over.set()
             for worker in workers:
@@ -121,18 +122,18 @@ def load_through(port: int) -> Iterator[Callable[[], None]]:
 
 
 @pytest.mark.campaign
-def test_no_request_fails_with_the_settings_of_the_page(run: Run) -> None:
+def test_no_request_fails_with_the_documented_settings(run: Run) -> None:
     for program in ('nginx', 'haproxy'):
         with Cluster(run) as cluster:
             cluster.start()
-            settings = settings_of_the_page(program)
-            with proxy(cluster, program, settings) as port, load_through(port) as goes_on:
+            settings = documented_settings(program)
+            with proxy(cluster, program, settings) as port, load_through(port) as await_progress:
                 for fault in [signal.SIGKILL, signal.SIGTERM] * (20 if run.long else 2):
                     for leads in (True, False):
-                        goes_on()
+                        await_progress()
                         leader = cluster.leader()
                         next(each for each in cluster.members if (each is leader) == leads).stop(fault)
-                        goes_on()
+                        await_progress()
                         cluster.start()
                         # haproxy takes the member back with its next check.
                         served = [each.metric('gavel_reads_total') for each in cluster.members]
@@ -145,7 +146,7 @@ def test_no_request_fails_with_the_settings_of_the_page(run: Run) -> None:
 def test_haproxy_passes_a_request_on_while_no_member_is_ready(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
-        with proxy(cluster, 'haproxy', settings_of_the_page('haproxy')) as port:
+        with proxy(cluster, 'haproxy', documented_settings('haproxy')) as port:
             log = cluster.folder / 'haproxy.log'
             for member in cluster.members[1:]:
                 member.kill()
@@ -157,14 +158,14 @@ def test_haproxy_passes_a_request_on_while_no_member_is_ready(run: Run) -> None:
 def test_haproxy_with_its_default_check_does_not_notice_a_stop_that_drains(run: Run) -> None:
     with Cluster(run, options=['--drain-time=8s']) as cluster:
         cluster.start()
-        with proxy(cluster, 'haproxy', PLAIN['haproxy']) as port, load_through(port) as goes_on:
-            goes_on()
+        with proxy(cluster, 'haproxy', PLAIN['haproxy']) as port, load_through(port) as await_progress:
+            await_progress()
             assert cluster.leader().stop() == 0
-            goes_on()
+            await_progress()
 
 
-def test_waits_longer_than_the_patience_of_a_proxy(run: Run) -> None:
-    """`gavel` waits through proxies as they come, and other clients through those of the page."""
+def test_waits_outlast_the_timeout_of_a_proxy(run: Run) -> None:
+    """`gavel` can wait through proxies with default settings, and other clients with the documented ones."""
     with Cluster(run, options=['--hosts=gavel']) as cluster, Cluster(run) as other, \
             contextlib.ExitStack() as stack:
         cluster.start()
@@ -179,7 +180,7 @@ def test_waits_longer_than_the_patience_of_a_proxy(run: Run) -> None:
             for words in (['lock', 'deploy', 'true'], ['watch', 'go', '--count=1'], ['wait', 'key', 'go']):
                 command = [*gavel_at(cluster, [port]), *words]
                 waiters.append(stack.enter_context(running(command, cluster.folder / 'waiters.log')))
-            patient = connect(stack.enter_context(proxy(other, program, settings_of_the_page(program))))
+            patient = connect(stack.enter_context(proxy(other, program, documented_settings(program))))
             patient.request('PUT', '/v1/locks/deploy?ttl=1s&wait=2m')
             plain_waits.append(patient)
 

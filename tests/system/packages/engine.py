@@ -1,4 +1,4 @@
-"""Containers of the image, run by podman, each on a host of its own with a new address."""
+"""Runs containers of the image with podman, each on its own host with a new address."""
 import http.client
 import json
 import os
@@ -13,7 +13,8 @@ from support.asking import ask, await_that
 from support.network import ROUTER, Host, Network
 from support.run import Run
 
-PODMANS_PLACES = ('/run', '/dev/shm', '/var/lib/containers')  # Of its locks and caches.
+# podman keeps its locks and caches in these directories.
+PODMAN_DIRECTORIES = ('/run', '/dev/shm', '/var/lib/containers')
 
 
 class Container:
@@ -58,16 +59,16 @@ class Container:
 
 
 class Engine:
-    """Owns the network, podman's storage and the containers: all are gone when its `with` ends."""
+    """Owns the network, podman's storage and the containers, and removes them when its `with` ends."""
 
     def __init__(self, run: Run) -> None:
         self.packages = run.programs.parent / 'package'
         [self.archive] = self.packages.glob('gavel_*.tar')
         self.folder = Path(tempfile.mkdtemp(prefix='gavel-'))
-        for place in (str(self.folder), *PODMANS_PLACES):
+        for place in (str(self.folder), *PODMAN_DIRECTORIES):
             Path(place).mkdir(exist_ok=True)
             subprocess.run(['mount', '-t', 'tmpfs', '-o', 'mode=755', 'none', place], check=True)
-        # crun refuses a machine that has both versions of control groups, though it is to use none.
+        # crun refuses a machine with both cgroup versions, even if cgroups are disabled.
         subprocess.run(['mount', '-t', 'cgroup2', 'none', '/sys/fs/cgroup'], check=True)
         self.network = Network(self.folder)
         self.podman = ['podman', '--storage-driver=vfs', '--runtime=crun', '--cgroup-manager=cgroupfs',
@@ -86,7 +87,7 @@ class Engine:
         for log in sorted(self.folder.glob('*.log')) if failure else []:
             print(f'---- {log.name}\n{log.read_text()[-2500:]}')
         self.network.close()
-        subprocess.run(['umount', '--lazy', self.folder, *PODMANS_PLACES, '/sys/fs/cgroup'], check=True)
+        subprocess.run(['umount', '--lazy', self.folder, *PODMAN_DIRECTORIES, '/sys/fs/cgroup'], check=True)
         shutil.rmtree(self.folder)
 
     def call(self, *words: str) -> subprocess.CompletedProcess[str]:

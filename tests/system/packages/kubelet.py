@@ -1,5 +1,5 @@
-"""What a kubelet and the cluster's name server do with a StatefulSet and its Services, as far as
-containers/kubernetes.yaml needs it. Probes are asked at each turn, not by their periods."""
+"""Emulates what a kubelet and the cluster's DNS server do with a StatefulSet and its Services, as far as
+containers/kubernetes.yaml needs it. Probes run at each step, regardless of their periods."""
 import os
 import re
 import shutil
@@ -41,7 +41,7 @@ class Kubelet:
         return found
 
     def volume(self, name: str, volume: str) -> Path:
-        """Root owns each, and fsGroup lets the pod in."""
+        """Root owns each volume, and fsGroup gives the pod access."""
         group = self.pod['securityContext']['fsGroup']
         claims = self.set['spec']['volumeClaimTemplates']
         is_claim = any(each['metadata']['name'] == volume for each in claims)
@@ -80,7 +80,7 @@ class Kubelet:
         return self.pods[name].answers(ports[request['port']], request['path'])
 
     def publish(self) -> None:
-        """A Service's own address is left out: its name leads to the pods that it would choose from."""
+        """A Service has no address of its own here: its name resolves to the pods that it would select."""
         names = {}
         for service in self.services:
             shown = {name: pod.host.address for name, pod in self.pods.items()
@@ -90,7 +90,7 @@ class Kubelet:
                 names.update({f'{name}.{service["metadata"]["name"]}': [at] for name, at in shown.items()})
         self.engine.network.dns_server.names = names
 
-    def turn(self) -> None:
+    def step(self) -> None:
         for name, pod in list(self.pods.items()):
             if name not in self.names() or not pod.runs():
                 self.delete(name)
@@ -102,11 +102,11 @@ class Kubelet:
         self.publish()
 
     def run_until(self, what: str, holds: Callable[[], object]) -> None:
-        def turns_and_holds() -> object:
-            self.turn()
+        def step_and_check() -> object:
+            self.step()
             return holds()
 
-        await_that(what, turns_and_holds, 120)
+        await_that(what, step_and_check, 120)
 
     def await_all_ready(self) -> None:
         self.run_until('all pods are ready', lambda: self.ready == set(self.names()))

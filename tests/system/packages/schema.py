@@ -1,4 +1,4 @@
-"""Holds a manifest to the models that python3-kubernetes has of the API."""
+"""Validates a manifest against the API models of python3-kubernetes."""
 import importlib
 from collections.abc import Iterator
 from typing import Any
@@ -7,7 +7,7 @@ MODELS = importlib.import_module('kubernetes.client.models')
 SCALARS = {'str': (str,), 'int': (int,), 'bool': (bool,), 'object': (str, int)}
 
 
-def strays(value: Any, kind: str, path: str) -> Iterator[str]:
+def violations(value: Any, kind: str, path: str) -> Iterator[str]:
     if kind in SCALARS:
         if type(value) not in SCALARS[kind]:
             yield f'{path} is no {kind}'
@@ -15,20 +15,20 @@ def strays(value: Any, kind: str, path: str) -> Iterator[str]:
         yield f'{path} is no {kind}'
     elif kind.startswith('list['):
         for number, element in enumerate(value):
-            yield from strays(element, kind.removeprefix('list[')[:-1], f'{path}.{number}')
+            yield from violations(element, kind.removeprefix('list[')[:-1], f'{path}.{number}')
     elif kind.startswith('dict('):
         for key, element in value.items():
-            yield from strays(element, kind.removeprefix('dict(str, ')[:-1], f'{path}.{key}')
+            yield from violations(element, kind.removeprefix('dict(str, ')[:-1], f'{path}.{key}')
     else:
-        yield from strays_of_object(value, getattr(MODELS, kind), path)
+        yield from object_violations(value, getattr(MODELS, kind), path)
 
 
-def strays_of_object(value: dict[str, Any], model: Any, path: str) -> Iterator[str]:
+def object_violations(value: dict[str, Any], model: Any, path: str) -> Iterator[str]:
     rest, arguments = dict(value), {}
     for attribute, field in model.attribute_map.items():
         if field in rest:
             arguments[attribute] = rest.pop(field)
-            yield from strays(arguments[attribute], model.openapi_types[attribute], f'{path}.{field}')
+            yield from violations(arguments[attribute], model.openapi_types[attribute], f'{path}.{field}')
     yield from (f'{path}.{field} is unknown' for field in rest)
     try:
         model(**arguments)
@@ -36,6 +36,6 @@ def strays_of_object(value: dict[str, Any], model: Any, path: str) -> Iterator[s
         yield f'{path}: {lack}'
 
 
-def strays_of_document(document: Any) -> list[str]:
+def document_violations(document: Any) -> list[str]:
     version = document['apiVersion'].split('/')[-1].capitalize()
-    return list(strays(document, version + document['kind'], document['kind']))
+    return list(violations(document, version + document['kind'], document['kind']))

@@ -1,4 +1,4 @@
-"""docs/containers.md, "Docker Compose". podman runs the services as docker-compose has read them."""
+"""Tests "Docker Compose" in docs/containers.md. podman runs the services that docker-compose parses."""
 import importlib
 import subprocess
 

@@ -1,4 +1,4 @@
-"""docs/containers.md, "Build the image"."""
+"""Tests "Build the image" in docs/containers.md."""
 import io
 import json
 import os

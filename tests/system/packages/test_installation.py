@@ -1,4 +1,4 @@
-"""What `cmake --install` and the Debian packages put on a machine."""
+"""Tests what `cmake --install` and the Debian packages put on a machine."""
 import os
 
 import pytest

@@ -1,4 +1,4 @@
-"""docs/containers.md, "Kubernetes", with the very manifest."""
+"""Tests "Kubernetes" in docs/containers.md, with the manifest that is shipped."""
 import importlib
 import json
 import os
@@ -16,7 +16,7 @@ from support.namespaces import CONTAINERS
 from support.run import Run
 from system.packages.engine import Engine
 from system.packages.kubelet import Kubelet
-from system.packages.schema import strays_of_document
+from system.packages.schema import document_violations
 
 pytestmark = [pytest.mark.namespace(CONTAINERS), pytest.mark.unsanitized('packages')]
 
@@ -27,7 +27,7 @@ def documents() -> list[Any]:
 
 
 def make_secret(run: Run, folder: Path) -> dict[str, Path]:
-    """Types the block of the page. Its kubectl only gathers the files."""
+    """Runs the commands of docs/containers.md, with a fake kubectl that only collects the files."""
     page = (ROOT / 'docs/containers.md').read_text()
     [block] = re.findall(r'^```sh\n(gavel cert ca\n.*?)^```$', page, re.M | re.S)
     kubectl = '''kubectl() {
@@ -46,10 +46,10 @@ def test_every_field_is_one_of_the_api(run: Run) -> None:
     # The models are of Kubernetes 1.22, and this field came later.
     [spread] = wrong['spec']['template']['spec']['topologySpreadConstraints']
     assert spread.pop('nodeTaintsPolicy') == 'Honor'
-    assert [strays_of_document(each) for each in (*others, wrong)] == [[]] * 5
+    assert [document_violations(each) for each in (*others, wrong)] == [[]] * 5
     wrong['spec'].update(replica=3, minReadySeconds='10')
     del wrong['spec']['selector']
-    assert len(strays_of_document(wrong)) == 3
+    assert len(document_violations(wrong)) == 3
 
 
 def test_the_life_of_a_cluster(run: Run) -> None:
@@ -70,7 +70,7 @@ def test_the_life_of_a_cluster(run: Run) -> None:
 
         def scale(replicas: int) -> None:
             kubelet.replicas = replicas
-            kubelet.turn()
+            kubelet.step()
 
         kubelet.await_all_ready()
         gavel('put', 'app/motd', 'hello')
@@ -79,7 +79,7 @@ def test_the_life_of_a_cluster(run: Run) -> None:
                                f'--ca={certs}/member-ca.crt', f'--cert={certs}/clients/admin.crt'],
                               stdout=subprocess.DEVNULL).returncode == 0
 
-        # A new tag, a lost node, and scaling to zero: each pod returns at another address.
+        # After a new tag, a lost node or scaling to zero, each pod returns at another address.
         for name in reversed(kubelet.names()):
             assert kubelet.delete(name) == 0
             kubelet.await_all_ready()
@@ -99,7 +99,7 @@ def test_the_life_of_a_cluster(run: Run) -> None:
         scale(5)
         await_voters()
 
-        # A founder's volume is lost.
+        # An initial member loses its volume.
         kubelet.delete('gavel-1', signal.SIGKILL)
         shutil.rmtree(kubelet.claim('gavel-1'))
         gavel('member', 'rm', 'gavel-1')

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# deploy.md: Bootstrap by hand. membership.md: Add a member, Remove a member, Move members to new addresses.
+# Follows "Bootstrap by hand" in deploy.md, and "Add a member", "Remove a member" and "Move members
+# to new addresses" in membership.md.
 
 # usage: start N COMMAND
 start() { on "$1" "$2 2>gaveld.log &"; }
@@ -28,7 +29,7 @@ await_ready 1 2 3
 expect hello "$(on 3 'gavel get app/motd')"
 expect 3 "$(on 1 'gavel member ls' | grep -c ' 10.8.0.[123]:7500 ')"
 
-# Later starts need the addresses no more.
+# Later starts no longer need the addresses.
 for number in 1 2 3; do stop $number; done
 for number in 1 2 3; do
     start $number "$(from_page membership.md 'gaveld --data-dir' | as_for $number | head -n 1 | tr -d \\\\)"

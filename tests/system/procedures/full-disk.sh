@@ -1,7 +1,8 @@
 # shellcheck shell=bash
-# troubleshooting.md: Disk full (enlarge the volume; delete keys).
+# Follows "Disk full" in troubleshooting.md: it enlarges the volume, and then deletes keys.
 
-# usage: put_large KEY       Prints the status.
+# usage: put_large KEY
+# Prints the HTTP status.
 put_large() {
     on 1 "head -c 1M /dev/zero | curl -s -o answer -w '%{http_code}' -X PUT --data-binary @- \
         -H 'Content-Type: application/octet-stream' \$GAVEL_ENDPOINTS/v1/config/$1"

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# membership.md: Replace a failed member, Never restore a data directory from a copy.
+# Follows "Replace a failed member" and "Never restore a data directory from a copy" in
+# membership.md.
 boot 1 2 3
 start_services
 

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# membership.md: Move members to new addresses (those that are known by host name; one member at a time).
+# Follows "Move members to new addresses" in membership.md, for members that are known by host name
+# and for one member at a time.
 
 boot 1 2 3 4
 start_services
@@ -23,7 +24,7 @@ on 4 'sed -i s/10.8.0.3/10.8.0.4/ /etc/default/gaveld
 await_ready 4
 eventually on 1 'gavel member ls | grep " n3 .* gavel4.example:7500 "' >/dev/null
 
-# It votes in its new place.
+# The moved member votes from its new address.
 on 2 'systemctl stop gaveld'
 on 4 'gavel put app/motd moved' >/dev/null
 expect moved "$(on 1 'gavel get app/motd')"

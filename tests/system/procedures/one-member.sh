@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# install.md: Build from source. deploy.md: Bootstrap by hand (without options).
+# Follows "Build from source" in install.md, and "Bootstrap by hand" in deploy.md without options.
 boot 1
 on 1 'man -w gaveld gavel >/dev/null; gaveld 2>gaveld.log &'
 eventually on 1 'env -u GAVEL_ENDPOINTS gavel put app/motd hello' >/dev/null
@@ -10,7 +10,7 @@ eventually on 1 'grep -q stopped gaveld.log'
 on 1 'systemctl daemon-reload; systemctl start gaveld; test -s /var/lib/gavel/log/data.mdb'
 expect '' "$(on 1 'env -u GAVEL_ENDPOINTS gavel ls -o value')"
 
-# The released unit had DynamicUser=, and so its directory elsewhere.
+# The released unit had DynamicUser=, so its directory was elsewhere.
 on 1 'env -u GAVEL_ENDPOINTS gavel put app/motd kept; systemctl stop gaveld
     mkdir -p /run/systemd/system/gaveld.service.d
     printf "[Service]\\nUser=\\nDynamicUser=yes\\n" >/run/systemd/system/gaveld.service.d/released.conf

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# security.md: certificates from LoadCredential=. A reload and gaveld-restart must work with them.
+# Follows security.md for certificates from LoadCredential=. A reload and gaveld-restart must work
+# with them.
 
 boot 1
 install_on first 1

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# deploy.md: the file comes after the package; Grow a single member into a cluster. install.md: purge.
+# Follows deploy.md when the configuration file comes after the package, "Grow a single member into
+# a cluster" in deploy.md, and the purge in install.md.
 boot 1 2 3
 install_on first 1 2 3
 await_ready_at 1 2 3
@@ -12,7 +13,7 @@ await_ready_at 1 2 3
 eventually at 2 'gavel member ls | grep -c " http://gavel[123].example:7400 " | grep -qx 3'
 at 1 'gavel put app/motd hello' >/dev/null
 
-# Hosts that purge together must not each count on the others.
+# Hosts that purge at the same time must not each rely on the others to keep the data.
 for number in 1 2 3; do apt_at $number purge gavel >/run/purged$number & done
 for _ in 1 2 3; do wait -n; done
 expect 3 "$(cat /run/purged? | grep -c 'remains a voter until you run: gavel member rm')"
@@ -38,7 +39,7 @@ await_three_voters 1
 await_ready_at 3
 expect mine "$(at 3 'gavel get app/motd')"
 
-# A member that was removed is not started again and again, and its data may go.
+# A removed member is not restarted in a loop, and its data may be deleted.
 at 1 'gavel member rm gavel3' >/dev/null
 eventually has 3 ActiveState inactive
 at 3 '! systemctl start gaveld 2>/dev/null'
@@ -46,7 +47,7 @@ expect 'failed 78' "$(property 3 ActiveState) $(property 3 ExecMainStatus)"
 expect 0 "$(apt_at 3 purge gavel | grep -c '^gavel: ' || true)"
 at 3 'test ! -e /var/lib/gavel'
 
-# The others hold what a voter holds only if they are a majority without it.
+# A voter's data may be deleted only if the other voters form a majority without it.
 from_page deploy.md '# on each other host' | sed s/gavel2/gavel3/g | at 3 'mkdir /etc/gavel; cat >/etc/gavel/gaveld.toml'
 install_on first 3
 await_three_voters 1

@@ -1,12 +1,13 @@
 # shellcheck shell=bash
-# install.md: Install the Debian package; Installed files; Upgrade, remove or purge the package.
+# Follows "Install the Debian package", "Installed files" and "Upgrade, remove or purge the package"
+# in install.md.
 make_version second 1
 make_version third 2
 # shellcheck disable=SC2016  # The stand-in expands it.
 make_version hanging 3 '[ "$1" != __dispensable ] || exec sleep 600; exit 2'
 boot 1 2 3
 
-# This one is upgraded while it is stopped, and then serves beside the rest.
+# This member is upgraded while it is stopped, and then runs during the rest of the scenario.
 install_on first 3
 at 3 'systemctl stop gaveld'
 install_on second 3
@@ -29,7 +30,7 @@ at 1 'systemctl enable --quiet --now gavel-backup.timer; systemctl start gavel-b
 expect 'active 1' "$(property 1 ActiveState gavel-backup.timer) $(at 1 'ls /var/lib/gavel-backups | wc -l')"
 at 1 'gaveld recover --backup /var/lib/gavel-backups/*; rm -r /var/lib/gavel-backups' >/dev/null
 
-# An upgrade replaces a file that nobody changed, and a lone member restarts at once.
+# An upgrade replaces an unmodified configuration file, and a single member restarts at once.
 install_on second 1
 eventually runs_version 1 second
 expect '# second' "$(at 1 'tail -n 1 /etc/gavel/gaveld.toml')"
@@ -39,11 +40,11 @@ install_on second 1
 expect first "$(version_in 1 /usr/lib/gavel/gaveld.previous)"
 eventually has 1 ActiveState inactive gaveld-restart
 
-# Nobody wrote, so the purge leaves nothing.
+# No client has written, so the purge leaves nothing.
 apt_at 1 purge gavel >/dev/null
 expect '' "$(at 1 'ls -d /var/lib/gavel* /etc/gavel /usr/lib/gavel 2>/dev/null || true')"
 
-# A changed file stays, and so does a stopped member.
+# A modified configuration file is kept, and a stopped member stays stopped.
 install_on first 1
 await_ready_at 1
 at 1 'gavel put app/motd hello; echo "log-level = \"warning\"" >>/etc/gavel/gaveld.toml; systemctl stop gaveld' >/dev/null
@@ -52,18 +53,19 @@ expect 'log-level = "warning"' "$(at 1 'tail -n 1 /etc/gavel/gaveld.toml')"
 expect 'inactive inactive' "$(property 1 ActiveState) $(property 1 ActiveState gaveld-restart)"
 at 1 'systemctl start gaveld'
 
-# A unit that names a program of its own is restarted once.
+# A unit that names its own binary is restarted only once.
 at 1 'cp /usr/bin/gaveld /usr/local/bin; mkdir /run/systemd/system/gaveld.service.d
     printf "[Service]\nExecStart=\nExecStart=/usr/local/bin/gaveld\n" >/run/systemd/system/gaveld.service.d/own.conf'
 install_on third 1
 eventually has 1 ActiveState inactive gaveld-restart
 at 1 'rm -r /run/systemd/system/gaveld.service.d'
 
-# A downgrade is an upgrade like any other.
+# A downgrade works like an upgrade.
 install_on first 1
 eventually runs_version 1 first
 
-# The member comes back after a removal, and its only copy outlives a purge.
+# The member comes back after the package is removed and installed again, and the only copy of its
+# data survives a purge.
 apt_at 1 remove gavel >/dev/null
 expect '' "$(at 1 'pgrep gaveld || true')"
 install_on first 1
@@ -75,7 +77,7 @@ at 1 'test ! -e /etc/gavel'
 # A volume from another machine is a mount point with other owners.
 at 1 'tar -cC /var/lib/gavel .' | at 2 'mkdir /var/lib/gavel; mount -t tmpfs none /var/lib/gavel
     tar -xC /var/lib/gavel; mkdir /var/lib/gavel/lost+found; chown -R 4711:4711 /var/lib/gavel'
-# A wrong option fails no apt, and is not tried again.
+# An invalid option does not make apt fail, and systemd does not retry the start.
 at 2 'umask 077; mkdir /etc/gavel; echo "no-such-option = 1" >/etc/gavel/gaveld.toml'
 install_on first 2
 eventually has 2 ActiveState failed
@@ -85,36 +87,36 @@ at 2 ': >/etc/gavel/gaveld.toml; systemctl restart gaveld'
 await_ready_at 2
 expect hello "$(at 2 'gavel get app/motd')"
 
-# What may pass is tried again.
+# systemd retries after a failure that may be transient.
 at 2 'systemctl kill --signal=KILL gaveld'
 eventually has 2 NRestarts 1
 await_ready_at 2
 
-# A purge empties a mount point that nobody wrote to, and leaves what is not the member's.
+# A purge empties a mount point that no client wrote to, and leaves files that are not the member's.
 at 2 'systemctl stop gaveld; rm -r /var/lib/gavel/{log,state}; systemctl start gaveld'
 await_ready_at 2
 expect 0 "$(apt_at 2 purge gavel | grep -c '^gavel: ' || true)"
 expect lost+found "$(at 2 'ls -A /var/lib/gavel')"
 
-# A program that hangs holds up no removal, and the data that it could not judge stays.
+# A binary that hangs does not block the removal, and the data that it could not check is kept.
 install_on first 2
 await_ready_at 2
 at 2 'systemctl stop gaveld'
 install_on hanging 2
 expect 1 "$(apt_at 2 purge gavel | grep -c 'keeping the data in /var/lib/gavel')"
 
-# A newcomer that waits for its cluster holds up no apt either.
+# A joining member that waits for its cluster does not block apt either.
 at 1 'rm -r /var/lib/gavel; mkdir /etc/gavel; echo "join = \"http://10.0.0.9:7400\"" >/etc/gavel/gaveld.toml'
 install_on first 1
 eventually on 1 'journalctl -u gaveld | grep -q "waiting to join"'
 install_on third 1
 expect activating "$(property 1 ActiveState)"
 
-# The command line alone takes the member's place.
+# The client package replaces the server package.
 install_on client 1
 expect '/usr/bin/gavel inactive' "$(at 1 'ls /usr/bin/gavel*') $(property 1 ActiveState)"
 
-# After a minute a program counts as one that has served, and becomes the way back.
+# After it has run for a minute, a binary counts as having served and becomes the rollback target.
 has_run_for() { (($(at 3 "ps -o etimes= $(property 3 MainPID)") > $1)); }
 eventually has_run_for 30
 eventually has_run_for 61

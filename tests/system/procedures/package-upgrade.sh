@@ -1,11 +1,13 @@
 # shellcheck shell=bash
-# upgrade.md: Upgrade with the Debian package. All hosts are upgraded in the same second, while clients write.
+# Follows "Upgrade with the Debian package" in upgrade.md. All hosts are upgraded at the same time,
+# while clients write.
 make_version second 1
 boot 1 2 3 4
 install_on client 4
 install_cluster
 
-# usage: write NAME        Until the file `enough` is there. Prints the microseconds of each write.
+# usage: write NAME
+# Writes until the file `enough` exists, and prints the duration of each write in microseconds.
 write() {
     on 4 "export GAVEL_ENDPOINTS=gavel1.example,gavel2.example,gavel3.example count=0
         until [ -e enough ]; do
@@ -15,15 +17,16 @@ write() {
         done"
 }
 
-# Each member is away from its line `stopping` to its line `serving`. The machines share one clock.
-expect_restarts_in_turn() {
+# Each member is offline from its log line `stopping` to its line `serving`. The machines share one
+# clock.
+expect_rolling_restarts() {
     local number
     expect "$1" "$(for number in 1 2 3; do
         on $number 'journalctl -u gaveld -o short-unix' | awk '$3 ~ /^gaveld/ && $4 ~ /^(stopping|serving)$/ { print $1, $4 }'
     done | sort -n | tail -n +4 | awk '{ print $2 }' | xargs | grep -o 'stopping serving' | wc -l)"
 }
 
-await_turns() {
+await_restarts() {
     local number
     for number in 1 2 3; do eventually has $number ActiveState inactive gaveld-restart; done
 }
@@ -35,8 +38,8 @@ for name in a b c d; do
 done
 install_on second 1 2 3
 for number in 1 2 3; do eventually runs_version $number second; done
-await_turns
-expect_restarts_in_turn 3
+await_restarts
+expect_rolling_restarts 3
 
 # needrestart finds that a library was replaced.
 for number in 1 2 3; do
@@ -46,8 +49,8 @@ for number in 1 2 3; do
     writers+=($!)
 done
 for pid in "${writers[@]:4}"; do wait "$pid"; done
-await_turns
-expect_restarts_in_turn 6
+await_restarts
+expect_rolling_restarts 6
 
 on 4 'touch enough'
 for pid in "${writers[@]:0:4}"; do wait "$pid"; done

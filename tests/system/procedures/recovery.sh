@@ -1,13 +1,15 @@
 # shellcheck shell=bash
-# Under systemd. recovery.md: Recover from quorum loss. backup.md: Restore a cluster from a backup.
+# Follows "Recover from quorum loss" in recovery.md and "Restore a cluster from a backup" in
+# backup.md, under systemd.
 
 stop_everything() {
     for number in 1 2 3; do on $number "$(from_page recovery.md 'systemctl disable') --quiet"; done
     for number in 2 3; do on $number 'rm -r /var/lib/gavel'; done
 }
 
-# usage: found_anew OPTION     Steps 3 to 6, on the first machine and from what the option names.
-found_anew() {
+# usage: recover_cluster OPTION
+# Runs steps 3 to 6 on the first machine, from the source that the option names.
+recover_cluster() {
     local cluster
     cluster=$(on 1 "gaveld recover $1" | sed -n 's/.*--accept-loss //p')
     on 1 "gaveld recover $1 --make-cluster /var/lib/gavel --peer-address 10.0.0.1:7500 \
@@ -24,10 +26,10 @@ on 1 'gavel backup gavel.backup; gavel put app/motd "last words"' >/dev/null 2>&
 
 stop_everything
 on 1 "$(from_page recovery.md 'mv /var/lib')"
-found_anew '--data-dir /var/lib/gavel-old'
+recover_cluster '--data-dir /var/lib/gavel-old'
 expect 'last words' "$(on 3 'gavel get app/motd')"
 
 stop_everything
 on 1 'rm -r /var/lib/gavel /var/lib/gavel-old'
-found_anew '--backup gavel.backup'
+recover_cluster '--backup gavel.backup'
 expect hello "$(on 3 'gavel get app/motd')"

@@ -1,7 +1,9 @@
 # shellcheck shell=bash
-# membership.md: Add a member (registered before it starts); Promote, demote, replace (an entirely different set).
+# Follows two sections of membership.md: "Add a member", for one that is registered before it
+# starts, and "Promote, demote, replace", for an entirely different set of voters.
 
-# usage: join N [OPTION...]      The page speaks of the fourth machine.
+# usage: join N [OPTION...]
+# The manual's command is for the fourth machine, so this adapts it.
 join() {
     local command
     command=$(from_page membership.md 'gaveld --name n4' | sed "s/n4/n$1/; s/10\.0\.0\.4/10.0.0.$1/g")

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# security.md: Enable TLS on a new cluster, Configure TLS under systemd.
+# Follows "Enable TLS on a new cluster" and "Configure TLS under systemd" in security.md.
 
 # usage: as_admin N SCRIPT
 as_admin() { on "$1" "$(from_page security.md 'export GAVEL_ENDPOINTS' | head -n 1); $2"; }
@@ -27,17 +27,18 @@ as_admin 2 'gavel put app/motd hello' >/dev/null
 expect hello "$(as_admin 2 'gavel get app/motd --endpoint gavel3.example')"
 expect 1 "$(on 2 'gavel get app/motd 2>&1 || true' | grep -c tls-required)"
 
-# security.md: The Unix socket.
+# This follows "The Unix socket" in security.md.
 expect hello "$(on 3 'env -u GAVEL_ENDPOINTS gavel get app/motd')"
 on 3 "$(from_page security.md 'curl --unix-socket')" >/dev/null
 expect 1 "$(on 3 'setpriv --reuid=1 env -u GAVEL_ENDPOINTS gavel get app/motd 2>&1 || true' |
     grep -c certificate-required)"
 
-# cli.md: Named clusters.
+# This follows "Named clusters" in cli.md.
 from_page cli.md 'default = ' | on 2 'mkdir -p .config/gavel; cat >.config/gavel/config.toml'
 expect hello "$(on 2 'gavel --cluster prod get app/motd')"
 
-# access.md: Enable access control on a running cluster, Policies and permissions.
+# This follows "Enable access control on a running cluster" and "Policies and permissions" in
+# access.md.
 as_root() { on 3 "unset GAVEL_ENDPOINTS; $1"; }
 as_root "$(from_page access.md 'gavel access enable')" >/dev/null
 as_root "$(from_page access.md GAVEL_TOKEN_FILE=)" >/dev/null
@@ -48,11 +49,11 @@ expect 1 "$(as_root 'gavel put other 1 --token-file ci.token 2>&1 || true' |
 expect admin "$(as_admin 2 'gavel access status -o value')"
 as_admin 2 'gavel doctor' >/dev/null
 
-# upgrade.md: A rolling restart needs no certificate and no token.
+# As upgrade.md says, a rolling restart needs no certificate and no access token.
 as_root 'gavel identity set anonymous --no-policies; gaveld-restart' >/dev/null 2>&1
 expect 2 "$(as_root 'gavel status -o json | jq ".[0].boot"')"
 
-# access.md: Enable access control on a new cluster.
+# This follows "Enable access control on a new cluster" in access.md.
 on 2 "$(from_page access.md '(umask 077')
     gaveld --data-dir closed --listen 127.0.0.1:7410 --peer-listen 127.0.0.1:7510 --require-access \
         --first-token-file admin.token 2>closed.log &"

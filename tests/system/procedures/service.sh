@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# deploy.md: Run under systemd. monitoring.md: Logs. recovery.md: the slots to skip, under systemd.
+# Follows "Run under systemd" in deploy.md, "Logs" in monitoring.md, and the skipping of slots under
+# systemd in recovery.md.
 
 boot 1 2 3
 start_services
@@ -9,7 +10,7 @@ other=$((first % 3 + 1))
 command=$(from_page monitoring.md journalctl)
 eventually on "$first" "$command | grep -q '^role role=leader leader=$first ballot='"
 
-# jemalloc reads it; where the sandbox hides it, jemalloc maps freed memory anew.
+# jemalloc reads this file. If the sandbox hides it, jemalloc maps freed memory again.
 on 1 "cat /proc/$(property 1 MainPID)/root/proc/sys/vm/overcommit_memory" >/dev/null
 
 on "$first" 'systemctl stop gaveld'
@@ -33,7 +34,7 @@ on 1 'echo GAVELD_SKIP_SLOTS=2,3 >>/etc/default/gaveld; systemctl restart gaveld
 eventually on 1 'journalctl -u gaveld -o cat | grep -c "nothing to skip" | grep -qx 2'
 await_ready 1
 
-# The watchdog's signal reaches a stopped process only when it goes on.
+# The watchdog's signal reaches a stopped process only when it continues.
 on 2 'systemctl kill --signal=STOP gaveld'
 eventually on 2 'journalctl -u gaveld | grep "Watchdog timeout"' >/dev/null
 eventually on 2 'systemctl show -p NRestarts gaveld | grep -q =1'

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# upgrade.md: Upgrade by hand. It begins with the released program, unless that cannot be had.
+# Follows "Upgrade by hand" in upgrade.md. It starts with the released binary, if that is available.
 released=$("$(dirname "${BASH_SOURCE[0]}")/../../e2e/upgrades/prepare" --print 1)
 
 boot 1 2 3

@@ -1,4 +1,4 @@
-"""Memory cgroups below the cgroup of this process."""
+"""Creates memory cgroups below the cgroup of this process."""
 import contextlib
 import os
 import subprocess
@@ -24,7 +24,7 @@ class Cgroup:
         (self.directory / ('memory.limit_in_bytes' if self.is_v1 else 'memory.max')).write_text(str(size))
 
     def launcher(self) -> list[str]:
-        """Runs the command that follows these words in this cgroup."""
+        """Returns a command prefix that runs a command in this cgroup."""
         return ['sh', '-c', 'echo $$ >"$0" && exec "$@"', str(self.directory / 'cgroup.procs')]
 
 

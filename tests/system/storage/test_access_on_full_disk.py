@@ -1,4 +1,4 @@
-"""A full disk lets nobody in, and does not keep an operator from shutting somebody out."""
+"""A full disk must neither grant access nor keep an administrator from revoking it."""
 import pytest
 
 from e2e.access.operations import expect_all_refused, guarded_operations
@@ -20,7 +20,8 @@ def test_every_route_refuses_while_the_volumes_are_full(run: Run) -> None:
                    lambda: app.ask('PUT', f'config/grown/{next(numbers)}', 500_000 * 'x').status == 507, 300)
         cluster.revoke(app)
         for member in cluster.members:
-            assert cluster.root.at(member).ask('GET', 'access').ok  # So it knows of the revocation.
+            # This read ensures that the member knows of the revocation.
+            assert cluster.root.at(member).ask('GET', 'access').ok
             member.fill_volume()
         for member in cluster.members:
             expect_all_refused(operations, nobody.at(member), 403)

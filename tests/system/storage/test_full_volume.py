@@ -1,4 +1,4 @@
-"""Small file systems fill up and are freed. No member ends."""
+"""Small file systems fill up and are freed. No member may exit."""
 import os
 import re
 import subprocess
@@ -35,7 +35,7 @@ def grow_until_refused(cluster: Cluster) -> None:
 
 
 @pytest.mark.campaign
-def test_the_log_keeps_to_the_volume(run: Run) -> None:
+def test_the_log_stays_within_its_share_of_the_volume(run: Run) -> None:
     with Cluster(run, volume_mib=200) as cluster:
         cluster.start()
         cluster.expect_healthy()
@@ -58,7 +58,7 @@ def test_a_state_that_fills_the_volumes_is_refused_and_can_be_deleted(run: Run) 
         cluster.expect_healthy()
 
 
-def test_a_member_that_was_away_returns_to_a_full_state(run: Run) -> None:
+def test_a_member_that_was_offline_catches_up_with_a_full_state(run: Run) -> None:
     with Cluster(run, volume_mib=200) as cluster:
         cluster.start()
         cluster.expect_healthy()
@@ -74,7 +74,7 @@ def test_a_member_that_was_away_returns_to_a_full_state(run: Run) -> None:
         assert away.metric('gavel_snapshots_installed_total') >= 1
 
 
-def test_one_full_volume_stops_only_its_member_until_there_is_room(run: Run) -> None:
+def test_one_full_volume_stops_only_its_member_until_space_is_freed(run: Run) -> None:
     with Cluster(run, options=['--request-timeout=3s', *FOR_LARGE_VALUES], volume_mib=512) as cluster:
         cluster.start()
         full = cluster.leader()
@@ -110,7 +110,7 @@ def test_one_full_volume_stops_only_its_member_until_there_is_room(run: Run) -> 
         await_that('the alarm ends', lambda: not has_volume_alarm(full))
 
 
-def test_members_go_on_in_their_reserves_when_others_fill_all_volumes(run: Run) -> None:
+def test_members_use_their_reserves_when_other_programs_fill_all_volumes(run: Run) -> None:
     with Cluster(run, volume_mib=300) as cluster:
         cluster.start()
         cluster.expect_healthy()
@@ -143,7 +143,7 @@ def test_the_reserve_holds_what_a_delete_writes(run: Run) -> None:
         assert member.stop() == 0, 'the state has found no room'
 
 
-def test_tables_go_on_in_their_reserve_and_move_to_files_once_there_is_room(run: Run) -> None:
+def test_lmdb_tables_use_their_reserve_and_move_to_files_once_there_is_space(run: Run) -> None:
     with Cluster(run, 1, volume_mib=1024) as cluster:
         member, = cluster.members
         cluster.start_in_tables()
@@ -164,23 +164,23 @@ def test_tables_go_on_in_their_reserve_and_move_to_files_once_there_is_room(run:
         cluster.expect_healthy()
 
 
-def test_merges_go_on_in_the_reserve_and_give_it_back(run: Run) -> None:
+def test_merges_use_the_reserve_and_restore_it(run: Run) -> None:
     for restarts in False, True:
         with Cluster(run, 1, ['--log-map-size=32MiB'], volume_mib=1024) as cluster:
             member, = cluster.members
             cluster.start()
             for number in range(30):
                 cluster.write(f'grown/{number}', MIB)
-            for _ in range(120):  # Its past is full.
+            for _ in range(120):  # This fills the key's history.
                 cluster.write('hot', MIB // 8)
             reserve = member.directory / 'state/reserve'
             await_that('room is reserved', lambda: reserve.stat().st_blocks * 512 > 80 * MIB)
 
             for _ in range(6):
-                # Once it is quiet, or the filler could take what a merge has just freed.
+                # The member must be idle, or the filler could take the space that a merge has just freed.
                 await_that('it is quiet', lambda: is_quiet(member))
                 member.fill_volume()
-                for _ in range(300):  # Enough for a merge of all files.
+                for _ in range(300):  # This is enough for a merge of all files.
                     cluster.write('hot', MIB // 8)
                 if restarts:
                     assert member.stop() == 0
@@ -203,7 +203,7 @@ def test_the_reserve_holds_what_is_not_written_yet(run: Run) -> None:
         reserve = member.directory / 'state/reserve'
 
         def has_reserved() -> bool:
-            cluster.write('busy')  # A quiet member would write its state.
+            cluster.write('busy')  # An idle member would write its state.
             return reserve.stat().st_blocks * 512 > 110 * MIB
         await_that('room is reserved', has_reserved, 9)
         await_that('the volume is full', member.shrink_volume, 9)
@@ -213,12 +213,12 @@ def test_the_reserve_holds_what_is_not_written_yet(run: Run) -> None:
 
         delete_prefix(cluster, 'bench')
 
-        # A stop would leave so many commands to the next start.
+        # A shutdown would leave this many commands to the next start.
         await_that('the state has found room', lambda: is_quiet(member))
         assert member.stop() == 0
 
 
-def test_members_that_can_write_nothing_wait_and_heed_a_stop(run: Run) -> None:
+def test_members_that_cannot_write_wait_and_can_be_stopped(run: Run) -> None:
     with Cluster(run, options=['--request-timeout=1s'], seam=True) as cluster:
         cluster.start()
         cluster.write('before')
@@ -239,7 +239,7 @@ def test_members_that_can_write_nothing_wait_and_heed_a_stop(run: Run) -> None:
         cluster.expect_healthy()
 
 
-def test_a_member_without_inodes_goes_on_in_its_log(run: Run) -> None:
+def test_a_member_without_inodes_keeps_writing_to_its_log(run: Run) -> None:
     with Cluster(run, 1, volume_mib=512) as cluster:
         member, = cluster.members
         cluster.start()
@@ -258,7 +258,7 @@ def test_a_member_without_inodes_goes_on_in_its_log(run: Run) -> None:
         cluster.expect_healthy()
 
 
-def test_an_unused_member_begins_anew_with_a_volume_for_its_state(run: Run) -> None:
+def test_an_unused_member_reinitialises_with_a_separate_state_volume(run: Run) -> None:
     with Cluster(run) as cluster:
         member = cluster.members[0]
         state, options = member.directory / 'state', member.options

@@ -35,7 +35,7 @@ def launch_with(member: Member, launcher: Sequence[str]) -> None:
 @contextlib.contextmanager
 def in_cgroups(run: Run, limit: int, *options: str,
                size: int = 3) -> Iterator[tuple[Cluster, dict[Member, Cgroup]]]:
-    """Running members. Each limit is on the parent of the member's cgroup, as for a pod."""
+    """Yields running members. Each limit is on the parent of the member's cgroup, as for a pod."""
     if subprocess.check_output(['stat', '-fc%T', tempfile.gettempdir()]).strip() == b'tmpfs':
         pytest.skip('data directories in tmpfs would count as memory')
     with scratch_cgroup() as top, Cluster(run, size, options) as cluster:
@@ -49,7 +49,7 @@ def in_cgroups(run: Run, limit: int, *options: str,
 
 @contextlib.contextmanager
 def neighbour(cgroup: Cgroup, size: int) -> Iterator[None]:
-    """Another process that holds this much memory. It exits when its input is closed."""
+    """Runs another process that holds this much memory. It exits when its input is closed."""
     program = f'import sys; held = b"x" * {size}; sys.stdin.read()'
     with subprocess.Popen([*cgroup.launcher(), sys.executable, '-c', program], stdin=subprocess.PIPE):
         yield
@@ -141,7 +141,7 @@ def test_full_members_serve_restart_catch_up_and_recover_after_deletes(run: Run)
 def test_overwrites_cost_the_oldest_key_history_but_no_rejection(run: Run) -> None:
     with in_cgroups(run, 256 * MIB) as (cluster, _):
         leader = cluster.leader()
-        for number in range(1600):  # 100 MiB, with a share of 80 MiB.
+        for number in range(1600):  # This writes 100 MiB, and the state's share is 80 MiB.
             assert cluster.put(f'key/{number % 50}', MIB // 16, leader).ok
 
         assert 16 * MIB < leader.metric('gavel_version_bytes') < 64 * MIB

@@ -1,4 +1,5 @@
-"""A volume cannot hold the state once more: stale rows give their room back, or a snapshot is given up."""
+"""When a volume cannot hold a second copy of the state, the member reclaims the space of stale rows or
+abandons a snapshot."""
 import collections
 import concurrent.futures
 import http.client
@@ -20,7 +21,7 @@ pytestmark = pytest.mark.namespace(MOUNTS)
 
 
 def logs_enough_space(log: str) -> bool:
-    """True if an alarm about the volume was cleared, and no other one replaced it at the same reading."""
+    """Returns whether a volume alarm was cleared without another one replacing it at the same reading."""
     changes = re.findall(r'code=(\S+) severity=\S+ free_bytes=(\d+) event=alarm-(\w+)', log)
     assert changes, 'the log has no alarm about the volume'
     for (code, free, change), (next_code, next_free, _) in zip(changes, [*changes[1:], ('', '', '')]):
@@ -39,12 +40,12 @@ def has_little_stale(member: Member) -> bool:
     return not is_merging and member.file_bytes('state') < member.metric('gavel_state_bytes') * 5 // 4
 
 
-def start_beside_a_fraction(cluster: Cluster, keys: int) -> Member:
+def start_with_little_free_space(cluster: Cluster, keys: int) -> Member:
     member, = cluster.members
     cluster.start()
-    cluster.expect_healthy()  # Later it takes no new key.
+    cluster.expect_healthy()  # Later the member rejects new keys.
     write_keys(cluster, keys, MIB // 4)
-    for _ in range(2):  # The first time, stale rows add their room.
+    for _ in range(2):  # In the first round, merging stale rows frees more space.
         assert member.stop_with_state_written() == 0
         member.leave_free_space(20 * MIB)
         cluster.start()
@@ -53,7 +54,7 @@ def start_beside_a_fraction(cluster: Cluster, keys: int) -> Member:
 
 
 def keep_backups_open(member: Member, has_ended: threading.Event) -> None:
-    """Each one that is cut has a successor at once."""
+    """Replaces each backup that the member aborts with a new one at once."""
     unread: collections.deque[http.client.HTTPResponse] = collections.deque(maxlen=3)
     while not has_ended.wait(0.02):
         connection = member.connect()
@@ -65,9 +66,9 @@ def keep_backups_open(member: Member, has_ended: threading.Event) -> None:
 
 
 @pytest.mark.campaign
-def test_a_state_is_overwritten_again_and_again_beside_a_fraction_of_its_size(run: Run) -> None:
+def test_a_state_is_overwritten_repeatedly_with_a_fraction_of_its_size_free(run: Run) -> None:
     with Cluster(run, 1, ['--log-map-size=32MiB'], volume_mib=1024) as cluster:
-        member = start_beside_a_fraction(cluster, 400)
+        member = start_with_little_free_space(cluster, 400)
         parts: list[Path] = []
 
         for number in range(4000 if run.long else 800):
@@ -81,9 +82,9 @@ def test_a_state_is_overwritten_again_and_again_beside_a_fraction_of_its_size(ru
         cluster.expect_healthy()
 
 
-def test_backups_that_keep_the_room_are_cut(run: Run) -> None:
+def test_backups_that_pin_needed_disk_space_are_aborted(run: Run) -> None:
     with Cluster(run, 1, ['--log-map-size=32MiB'], volume_mib=1024) as cluster:
-        member = start_beside_a_fraction(cluster, 200)
+        member = start_with_little_free_space(cluster, 200)
         link = member.volume / 'link'
         assert member.stop_with_state_written() == 0
         os.link(member.row_files()[0], link)
@@ -107,7 +108,7 @@ def test_backups_that_keep_the_room_are_cut(run: Run) -> None:
         await_that('it gives a whole backup', lambda: serves_backup(run, member))
 
 
-def test_stale_rows_make_room_for_the_state_of_another_member(run: Run) -> None:
+def test_stale_rows_are_reclaimed_to_make_space_for_a_snapshot(run: Run) -> None:
     with Cluster(run, 1, ['--log-map-size=16MiB'], volume_mib=1024) as cluster:
         leader, = cluster.members
         cluster.start()
@@ -121,7 +122,7 @@ def test_stale_rows_make_room_for_the_state_of_another_member(run: Run) -> None:
         assert away.stop() == 0
         stale_bytes = away.file_bytes('state') - away_bytes
         assert 4 * MIB < stale_bytes < away_bytes / 8, f'no merge may be due with {stale_bytes} bytes'
-        for _ in range(200):  # More than the log holds.
+        for _ in range(200):  # This writes more than the log holds.
             cluster.write('hot', MIB // 8)
         commit(leader)
         away.leave_free_space(leader.metric('gavel_state_bytes') - stale_bytes // 2)
@@ -132,7 +133,7 @@ def test_stale_rows_make_room_for_the_state_of_another_member(run: Run) -> None:
         assert away.metric('gavel_snapshots_installed_total') >= 1
 
 
-def test_a_member_gives_up_a_snapshot_without_room_for_a_newer_and_smaller_one(run: Run) -> None:
+def test_a_member_drops_a_snapshot_that_does_not_fit_for_a_newer_smaller_one(run: Run) -> None:
     with Cluster(run, 1, ['--log-map-size=16MiB'], volume_mib=1024) as cluster:
         leader, = cluster.members
         cluster.start()
@@ -140,19 +141,19 @@ def test_a_member_gives_up_a_snapshot_without_room_for_a_newer_and_smaller_one(r
         cluster.start()
         cluster.expect_healthy()
         assert away.stop() == 0
-        for number in range(200):  # More than the log holds.
+        for number in range(200):  # This writes more than the log holds.
             assert leader.ask('PUT', f'/v1/config/bulk/{number}', b'v' * (MIB // 4)).ok
         commit(leader)
         away.leave_free_space(30 * MIB)
         away.start()
         await_that('the snapshot does not fit', lambda: 'code=disk-full ' in away.log())
 
-        def has_fetched_anew() -> bool:
+        def has_fetched_again() -> bool:
             assert away.ask('GET', '/readyz').status == 503
             return away.log().count('event=snapshot-installing') > installs
 
         installs = away.log().count('event=snapshot-installing')
-        await_that('it has fetched anew', has_fetched_anew)
+        await_that('it has fetched anew', has_fetched_again)
         await_that('nobody counts on it', lambda: leader.alarm('member-disk-unwritable'))
         assert leader.ask('DELETE', '/v1/config/bulk?recursive=true').ok
         for number in range(200):
@@ -166,7 +167,7 @@ def test_a_member_gives_up_a_snapshot_without_room_for_a_newer_and_smaller_one(r
 
 
 @pytest.mark.campaign
-def test_each_call_of_the_steps_fails(run: Run) -> None:
+def test_a_merge_in_place_survives_the_failure_of_each_call(run: Run) -> None:
     failed: list[str] = []
 
     def life(_: Run, call: int, how: str) -> bool:

@@ -1,4 +1,4 @@
-"""A running member finds a file of rows damaged, and writes its state anew from memory."""
+"""A running member finds a corrupt row file, and rebuilds its state on disk from memory."""
 import contextlib
 import os
 import subprocess
@@ -21,12 +21,12 @@ def has_corruption_alarm(member: Member) -> bool:
     return bool(member.alarm('state-file-corrupt') or member.alarm('log-entry-corrupt'))
 
 
-def damage_the_front(path: Path) -> None:
+def corrupt_first_byte(path: Path) -> None:
     with open(path, 'r+b') as file:
         file.write(b'\xff')
 
 
-def damage_the_largest_file(member: Member) -> None:
+def corrupt_largest_file(member: Member) -> None:
     largest = max(member.row_files(), key=lambda each: each.stat().st_size)
     with open(largest, 'r+b') as file:
         file.seek(largest.stat().st_size // 2)
@@ -40,8 +40,8 @@ def merge_all(cluster: Cluster, member: Member) -> None:
                and member.ask('DELETE', '/v1/history?key=hot').ok and not first.exists())
 
 
-def start_without_room_for_a_mend(cluster: Cluster) -> Path:
-    """Returns the newest file from before that start, which commits a small one at once."""
+def start_without_space_for_repair(cluster: Cluster) -> Path:
+    """Returns the newest file from before the last start, because that start commits a small one at once."""
     member, = cluster.members
     cluster.start()
     for number in range(4):
@@ -53,7 +53,7 @@ def start_without_room_for_a_mend(cluster: Cluster) -> Path:
     return newest
 
 
-def test_a_damaged_file_spoils_no_backup_and_is_written_anew(run: Run) -> None:
+def test_a_corrupt_file_spoils_no_backup_and_is_rebuilt(run: Run) -> None:
     for finder in 'a backup', 'a merge':
         with Cluster(run, seam=True) as cluster:
             member = cluster.members[0]
@@ -61,7 +61,8 @@ def test_a_damaged_file_spoils_no_backup_and_is_written_anew(run: Run) -> None:
             await_files(member)
             cluster.write('k', 1_000)
             merge_all(cluster, member)
-            damage_the_front(member.row_files()[0])  # No start could go back before that one.
+            # A start could not fall back to a state before this file.
+            corrupt_first_byte(member.row_files()[0])
 
             if finder == 'a backup':
                 assert member.ask('GET', '/v1/backup').status == 503
@@ -77,7 +78,7 @@ def test_a_damaged_file_spoils_no_backup_and_is_written_anew(run: Run) -> None:
 
 
 @pytest.mark.campaign
-def test_each_call_of_the_mend_fails(run: Run) -> None:
+def test_a_repair_survives_the_failure_of_each_call(run: Run) -> None:
     def life(_: Run, call: int, how: str) -> bool:
         with Cluster(run, 1, seam=True) as cluster:
             member, = cluster.members
@@ -86,9 +87,9 @@ def test_each_call_of_the_mend_fails(run: Run) -> None:
             for number in range(4):
                 cluster.write(f'k{number}', MIB)
             commit(member)
-            newest = member.row_files()[-1]  # A start can go back before that one.
-            damage_the_front(newest)
-            damage_the_front(member.seam.kept(newest, '.synced'))
+            newest = member.row_files()[-1]  # A start can fall back to the state before this file.
+            corrupt_first_byte(newest)
+            corrupt_first_byte(member.seam.kept(newest, '.synced'))
             member.seam.arm(call, how, ':root%data%state')
 
             assert not member.ask('GET', '/v1/backup').ok
@@ -100,10 +101,10 @@ def test_each_call_of_the_mend_fails(run: Run) -> None:
     fail_each_call(run, life, 4)
 
 
-def test_a_stop_without_room_for_the_mend_tells_of_the_damage(run: Run) -> None:
+def test_a_shutdown_without_space_for_the_repair_reports_the_corruption(run: Run) -> None:
     with Cluster(run, 1, volume_mib=160) as cluster:
         member, = cluster.members
-        damage_the_front(start_without_room_for_a_mend(cluster))
+        corrupt_first_byte(start_without_space_for_repair(cluster))
         assert not member.ask('GET', '/v1/backup').ok
 
         for command in 'member can-stop', 'restart -- false', 'restart --rescue -- false':
@@ -113,11 +114,11 @@ def test_a_stop_without_room_for_the_mend_tells_of_the_damage(run: Run) -> None:
         assert member.stop() == 0 and 'event=state-left-corrupt' in member.log()
 
 
-def test_a_rescue_restarts_a_damaged_member_that_has_died_and_none_that_is_silent(run: Run) -> None:
+def test_a_rescue_restarts_a_corrupt_member_if_it_died_but_not_if_it_hangs(run: Run) -> None:
     for signal, is_restarted in ('STOP', False), ('KILL', True):
         with Cluster(run, 1, volume_mib=160) as cluster:
             member, = cluster.members
-            damage_the_front(start_without_room_for_a_mend(cluster))
+            corrupt_first_byte(start_without_space_for_repair(cluster))
             assert member.process and not member.ask('GET', '/v1/backup').ok
             (member.directory / 'log/journal').unlink()
             await_that('it is not ready', lambda: not member.ask('GET', '/readyz').ok)
@@ -130,10 +131,10 @@ def test_a_rescue_restarts_a_damaged_member_that_has_died_and_none_that_is_silen
             assert ('restarting n1' if is_restarted else 'has a corrupt state file') in asked.stderr, asked
 
 
-def test_a_member_with_a_damaged_file_answers_while_its_reserve_stalls(run: Run) -> None:
+def test_a_member_with_a_corrupt_file_responds_while_its_reserve_stalls(run: Run) -> None:
     with Cluster(run, 1, seam=True, volume_mib=160) as cluster:
         member, = cluster.members
-        damage_the_front(start_without_room_for_a_mend(cluster))
+        corrupt_first_byte(start_without_space_for_repair(cluster))
         assert not member.ask('GET', '/v1/backup').ok
         member.seam.arm(1, 'stall-alone', 'reserve:root%data%state%reserve')
 
@@ -141,18 +142,19 @@ def test_a_member_with_a_damaged_file_answers_while_its_reserve_stalls(run: Run)
         os.truncate(filler, filler.stat().st_size - 4 * MIB)
 
         await_that('the reserve stalls', member.seam.fired)
-        assert all(member.ask('GET', '/v1/config/k0').ok for _ in range(100))  # For many ticks.
+        # These requests span many ticks.
+        assert all(member.ask('GET', '/v1/config/k0').ok for _ in range(100))
 
 
-def test_a_damaged_file_raises_an_alarm_until_there_is_room_to_write_it_anew(run: Run) -> None:
+def test_a_corrupt_file_raises_an_alarm_until_there_is_space_to_rebuild_it(run: Run) -> None:
     with Cluster(run, 1, volume_mib=160) as cluster:
         member, = cluster.members
-        start_without_room_for_a_mend(cluster)
+        start_without_space_for_repair(cluster)
         for number in range(40):
             assert member.ask('DELETE', '/v1/config/none').status == 404
             commit(member)
-            if number == 1:  # A small file, whose merge would fit.
-                damage_the_front(member.row_files()[-1])
+            if number == 1:  # This corrupts a small file, whose merge would fit.
+                corrupt_first_byte(member.row_files()[-1])
 
         assert member.alarm('state-file-corrupt') and len(member.row_files()) < 25
         member.free_volume()
@@ -162,18 +164,18 @@ def test_a_damaged_file_raises_an_alarm_until_there_is_room_to_write_it_anew(run
         cluster.expect_healthy()
 
 
-def test_a_member_gets_its_snapshot_from_one_whose_file_is_damaged(run: Run) -> None:
+def test_a_member_gets_its_snapshot_from_one_whose_file_is_corrupt(run: Run) -> None:
     with Cluster(run, options=['--log-map-size=16MiB']) as cluster:
         source, other, away = cluster.members
         cluster.start()
         await_files(away)
         away.stop()
-        for number in range(24):  # More than the log holds.
+        for number in range(24):  # This writes more than the log holds.
             cluster.write(f'k{number}', MIB)
         commit(source)
         other.stop()
         await_that('no merge runs', lambda: not any(source.directory.glob('state/*.new')))
-        damage_the_largest_file(source)
+        corrupt_largest_file(source)
 
         away.start()
 
@@ -183,7 +185,7 @@ def test_a_member_gets_its_snapshot_from_one_whose_file_is_damaged(run: Run) -> 
         cluster.expect_healthy()
 
 
-def start_with_known_damage(member: Member, free_bytes: int) -> None:
+def start_with_known_corruption(member: Member, free_bytes: int) -> None:
     member.leave_free_space(free_bytes)
     member.start()
     assert member.await_ok('/livez')
@@ -191,19 +193,19 @@ def start_with_known_damage(member: Member, free_bytes: int) -> None:
     def merges() -> bool:
         return any(member.directory.glob('state/*.rows.*'))
 
-    def has_found_damage() -> bool:
+    def has_found_corruption() -> bool:
         await_that('no merge runs', lambda: not merges())
         files = set(member.row_files())
         with contextlib.suppress(FileNotFoundError):
-            damage_the_largest_file(member)
+            corrupt_largest_file(member)
         member.ask('GET', '/v1/backup?consistency=stale')
         is_found = bool(member.alarm('state-file-corrupt'))
         assert is_found or merges() or files - set(member.row_files()), 'only a merge takes damage away'
         return is_found
-    await_that('it finds the damage', has_found_damage)
+    await_that('it finds the damage', has_found_corruption)
 
 
-def test_a_member_with_a_damaged_file_mends_it_before_it_tries_a_snapshot_that_does_not_fit(run: Run) -> None:
+def test_a_member_repairs_a_corrupt_file_before_it_tries_a_snapshot_that_does_not_fit(run: Run) -> None:
     with Cluster(run, options=['--log-map-size=16MiB'], volume_mib=400) as cluster:
         *others, away = cluster.members
         cluster.start()
@@ -211,10 +213,10 @@ def test_a_member_with_a_damaged_file_mends_it_before_it_tries_a_snapshot_that_d
         for number in range(4):
             cluster.write(f'before{number}', MIB, away)
         assert away.stop() == 0
-        for number in range(24):  # More than the log holds.
+        for number in range(24):  # This writes more than the log holds.
             cluster.write(f'k{number}', MIB)
         cluster.stop()
-        start_with_known_damage(away, 3 * MIB)
+        start_with_known_corruption(away, 3 * MIB)
 
         for member in others:
             member.start()
@@ -222,14 +224,15 @@ def test_a_member_with_a_damaged_file_mends_it_before_it_tries_a_snapshot_that_d
 
         assert away.ask('GET', '/v1/config/before0?consistency=stale').ok
         filler = away.volume / 'filler'
-        os.truncate(filler, filler.stat().st_size - 16 * MIB)  # Enough only for its own state.
+        # This frees only enough space for the member's own state.
+        os.truncate(filler, filler.stat().st_size - 16 * MIB)
         await_that('it tries', lambda: 'installing a snapshot' in away.log())
         away.free_volume()
         cluster.expect_healthy()
         assert 'installing a snapshot' in away.log().partition('event=state-rebuilt')[2]
 
 
-def test_a_snapshot_that_fits_takes_the_place_of_damaged_files_whose_mend_does_not(run: Run) -> None:
+def test_a_snapshot_that_fits_replaces_corrupt_files_whose_repair_does_not(run: Run) -> None:
     with Cluster(run, options=['--log-map-size=16MiB'], volume_mib=400) as cluster:
         first, second, away = cluster.members
         cluster.start()
@@ -237,12 +240,12 @@ def test_a_snapshot_that_fits_takes_the_place_of_damaged_files_whose_mend_does_n
             cluster.write(f'grown/{number}', MIB, away)
         assert away.stop_with_state_written() == 0
         delete_prefix(cluster)
-        for number in range(24):  # More than the log holds.
+        for number in range(24):  # This writes more than the log holds.
             cluster.write('hot', MIB)
             for key in 'hot', f'grown/{number}':
                 first.delete(f'/v1/history?key={key}')
         cluster.stop()
-        start_with_known_damage(away, 16 * MIB)
+        start_with_known_corruption(away, 16 * MIB)
 
         first.start()
         second.start()

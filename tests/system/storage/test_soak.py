@@ -22,9 +22,9 @@ pytestmark = pytest.mark.namespace(MOUNTS)
 
 CLIENTS = 6
 KEYS = 4
-TROUBLES = ['kill', 'power', 'pause', 'fill', 'no writes']
+FAULTS = ['kill', 'power', 'pause', 'fill', 'no writes']
 SPANS = 6
-# After so long the history, the past of keys and the log have reached their bounds.
+# After this time, the watch history, the key history and the log have reached their limits.
 WARM_S = 600
 
 
@@ -34,7 +34,7 @@ class Soak:
         self.over = threading.Event()
         self.histories: list[list[Operation]] = [[] for _ in range(KEYS)]
         self.statuses: Counter[int] = Counter()
-        self.troubles: Counter[str] = Counter()
+        self.faults: Counter[str] = Counter()
 
     def read_and_write(self, client: int) -> None:
         chance = random.Random(client)
@@ -57,12 +57,12 @@ class Soak:
                 return
             self.cluster.put(f'bulk/{number % 8}', 100_000, self.cluster.members[number % 3])
 
-    def trouble(self, kind: str, seconds: float) -> None:
-        """The first member is never ended, so that its memory tells of the whole run."""
+    def inject(self, kind: str, seconds: float) -> None:
+        """The first member is never killed, so that its memory use covers the whole run."""
         chance = self.cluster.run.chance
         among = self.cluster.members[1:] if kind in ('kill', 'power') else self.cluster.members
         members = chance.sample(among, chance.choice([1, 1, 2, len(among)]))
-        self.troubles[kind] += 1
+        self.faults[kind] += 1
         for member in members:
             self.begin(kind, member)
         time.sleep(seconds)
@@ -94,7 +94,7 @@ class Soak:
             member.start()
 
     def sizes_mib(self) -> tuple[int, int]:
-        """The first member's memory without mapped files, and the largest pair of files."""
+        """Returns the first member's memory without mapped files, and the largest size of log plus state."""
         process = self.cluster.members[0].process
         assert process
         memory_kib = re.findall(r'RssAnon:\s*(\d+)', Path(f'/proc/{process.pid}/status').read_text())[0]
@@ -102,11 +102,11 @@ class Soak:
         return int(memory_kib) // 1024, files // MIB
 
     def span(self, seconds: float) -> tuple[int, int]:
-        """Gives the median of the memory, and the size of the files at the end."""
+        """Returns the median of the memory use, and the final size of the files."""
         chance, end, memory = self.cluster.run.chance, time.monotonic() + seconds, []
         while time.monotonic() < end:
-            unmet = [kind for kind in TROUBLES if not self.troubles[kind]]
-            self.trouble(chance.choice(unmet or TROUBLES), chance.uniform(0.1, min(8, seconds / 2)))
+            unmet = [kind for kind in FAULTS if not self.faults[kind]]
+            self.inject(chance.choice(unmet or FAULTS), chance.uniform(0.1, min(8, seconds / 2)))
             time.sleep(chance.uniform(0.1, min(12, seconds / 2)))
             memory.append(self.sizes_mib()[0])
         sizes = sorted(memory)[len(memory) // 2], self.sizes_mib()[1]
@@ -129,7 +129,7 @@ def soak_and_check_history(run: Run):
             soak.over.set()
         for client in clients:
             client.result()
-        print(f'  troubles {dict(soak.troubles)}')
+        print(f'  troubles {dict(soak.faults)}')
         cluster.expect_healthy()
         assert soak.statuses[200] > 10 * run.seconds
         assert set(soak.statuses) <= {0, 200, 201, 404, 503, 504, 507}
@@ -152,7 +152,7 @@ def test_memory_and_disk_stay_flat(run: Run) -> None:
     assert all(last <= warm * 1.25 for warm, last in zip(sizes[1], sizes[-1])), sizes
 
 
-def test_the_judge_refuses_wrong_histories() -> None:
+def test_the_checker_rejects_wrong_histories() -> None:
     writes = [Operation(True, b'a', 1, 0, 1), Operation(True, b'b', 2, 2, 3), Operation(True, b'c', 0, 6)]
     assert not find_violation([*writes, Operation(False, b'a', 1, 2.5, 4), Operation(False, b'c', 3, 7, 8)])
     for wrong in ([Operation(False, b'a', 1, 4, 5)], [Operation(False, b'', 0, 4, 5)],

@@ -1,4 +1,4 @@
-"""Packed data directories of earlier format levels."""
+"""Packs data directories of earlier format levels."""
 import json
 import signal
 import subprocess
@@ -16,7 +16,7 @@ def file_of(level: int) -> Path:
 
 
 def keep(run: Run, level: int) -> None:
-    """A polite stop puts the first half into the state. The second half ends with a kill."""
+    """A graceful shutdown writes the first half into the state. The second half ends with a kill."""
     with Cluster(run) as cluster:
         start_at_level(cluster, level)
         use_everything(cluster, cluster.members[0])
@@ -32,7 +32,7 @@ def keep(run: Run, level: int) -> None:
 
 
 def clock_at(run: Run, time: str) -> dict[str, str]:
-    """The past of a key is kept for 30 days, and the archive grows older."""
+    """Sets the clock back, because key history is kept for only 30 days and the archive grows older."""
     ago = datetime.now(timezone.utc) - datetime.fromisoformat(time)
     return {'LD_PRELOAD': str(run.programs / 'wall-clock.so'),
             'GAVEL_SECONDS_AGO': str(int(ago.total_seconds()))}

@@ -1,4 +1,4 @@
-"""Directories that the programs of frozen levels wrote. To open them takes no build of those."""
+"""Opens data directories that the binaries of frozen levels wrote. This needs no build of those levels."""
 import json
 import subprocess
 from datetime import datetime, timedelta
@@ -17,14 +17,14 @@ from system.upgrades.helpers import clock_at, file_of
 pytestmark = pytest.mark.namespace(LOOPBACK)
 
 
-def test_they_open_whole_and_rise(run: Run) -> None:
+def test_kept_directories_open_intact_and_can_be_upgraded(run: Run) -> None:
     for level in sorted(COMMITS)[1:]:
         with Cluster(run) as cluster:
             subprocess.run(['tar', '-xf', file_of(level), '--no-same-owner', '-C', cluster.folder],
                            check=True)
             then = json.loads((cluster.folder / 'then.json').read_text())
             for number, member in enumerate(cluster.members):
-                # A free port might be one that the directories name.
+                # A randomly chosen port might be one that the directories name.
                 member.port, member.peer_port = 7400 + number, then['peer_ports'][number]
                 member.options = []
                 member.environment = clock_at(run, then['time'])

@@ -1,4 +1,4 @@
-"""The directories that were kept with each release answer what they answered then."""
+"""The data directories that were kept with each release must give the same responses as they did then."""
 import base64
 import contextlib
 import http.client
@@ -37,7 +37,7 @@ def consul_port_of(member: Member) -> int:
 
 
 def responses_of(member: Member, token: str) -> dict[str, Any]:
-    """Has the fields of answers.json. Only an archive with access control has a token."""
+    """Returns the fields of answers.json. Only an archive with access control has a token."""
     history = history_of(member, 'h')
     past = member.ask('GET', f'/v1/config/h?revision={history[2]["revision"]}').body.decode()
     blob = base64.b64encode(member.ask('GET', '/v1/config/bin').body).decode()

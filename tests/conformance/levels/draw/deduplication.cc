@@ -1,5 +1,5 @@
-// Written scripts for the idempotency keys of level 8. Sizes are written out, because they belong
-// to the level: a record counts 176 bytes.
+// These are the hand-written scripts for the idempotency keys of level 8. Sizes are literals
+// because they belong to the level: a record counts as 176 bytes.
 #include <string>
 #include <utility>
 

@@ -14,14 +14,16 @@ using namespace statemachine;  // NOLINT(google-build-using-namespace)
 constexpr int commands_per_script = 500;
 constexpr DurationMs hour_ms = 3'600'000;
 
-// Adds what Chance leaves out: texts, JSON with blanks, several changes of members at once.
-class Trimmer {
+// Adds what Chance leaves out: text fields, JSON with whitespace, and several membership changes in
+// one command.
+class CommandDecorator {
 public:
-    Trimmer(std::uint64_t seed, const Machine& machine) : prng_(seed), machine_(machine) {}
+    CommandDecorator(std::uint64_t seed, const Machine& machine) : prng_(seed), machine_(machine) {}
 
     template <class Kind>
     void operator()(Kind& command) {
-        // Chance signs changes of members, at the level that allows it.
+        // Chance itself sets the author and reason of membership changes, at the level that allows
+        // it.
         if constexpr (!std::is_same_v<Kind, ChangeMembers>) {
             if constexpr (requires { command.author; }) maybe(command.author, "ann");
             if constexpr (requires { command.reason; }) maybe(command.reason, "für dich");
@@ -30,7 +32,7 @@ public:
         if constexpr (requires { command.guard; }) {
             if (command.guard) command.guard->session = holder_of(command.guard->lock);
         }
-        trim(command);
+        decorate(command);
     }
 
 private:
@@ -47,21 +49,21 @@ private:
     }
     Revision governing(std::string_view key) const {
         Revision found = 0;
-        // By prefix, so the longest comes last.
+        // Schemas are ordered by prefix, so the longest match comes last.
         for (const auto& schema : machine_.schemas()) {
             if (key.starts_with(schema->prefix)) found = schema->revision;
         }
         return found;
     }
 
-    void trim(auto&) {}
-    void trim(OpenSession& command) {
+    void decorate(auto&) {}
+    void decorate(OpenSession& command) {
         maybe(command.metadata, "{}");
         command.ends_with_locks = prng_.chance(15);
     }
-    void trim(PutKey& command) { maybe_json(command.value, 40); }
-    void trim(PutOperation& operation) { maybe_json(operation.value, 40); }
-    void trim(Transact& command) {
+    void decorate(PutKey& command) { maybe_json(command.value, 40); }
+    void decorate(PutOperation& operation) { maybe_json(operation.value, 40); }
+    void decorate(Transact& command) {
         for (Compare& compare : command.compares) {
             if (compare.kind == Compare::Kind::json) maybe_json(compare.value, 60);
             if (compare.kind == Compare::Kind::token) compare.session = holder_of(compare.name);
@@ -69,12 +71,12 @@ private:
         for (Operation& operation : command.then) std::visit(*this, operation);
         for (Operation& operation : command.otherwise) std::visit(*this, operation);
     }
-    void trim(RollBack& command) {
+    void decorate(RollBack& command) {
         if (prng_.chance(40)) return;
         command.judged =
             digest_of_restored(machine_.plan(command), [this](auto key) { return governing(key); });
     }
-    void trim(ChangeMembers& command) {
+    void decorate(ChangeMembers& command) {
         if (prng_.chance(15)) command.based_on = 0;
         while (prng_.chance(35)) {
             const std::string name = "n" + std::to_string(prng_.below(9));
@@ -121,8 +123,8 @@ void print_drawn_script(FormatLevel level, std::uint64_t seed) {
     if (level < sequence_level) for_each_sequence_limit(reset);
     Script script("seed-" + std::to_string(seed), limits, alphas.at(seed % alphas.size()));
     Chance chance(seed, level);
-    Trimmer trimmer(~seed, script.machine());
-    // Under the product's limits only days make anything old.
+    CommandDecorator decorator(~seed, script.machine());
+    // Under the product's limits, nothing expires unless days pass.
     const DurationMs leap = limits.version_ms == Limits{}.version_ms ? 23 * hour_ms : 0;
     constexpr TimeMs first_stamp = 1'700'000'000'000;
     TimeMs ahead = first_stamp;
@@ -133,7 +135,7 @@ void print_drawn_script(FormatLevel level, std::uint64_t seed) {
         Entry entry = chance.entry(script.machine());
         if (entry.stamp != 0) entry.stamp += ahead;
         if (entry.reading) entry.reading->at += ahead - first_stamp;
-        std::visit(trimmer, entry.command);
+        std::visit(decorator, entry.command);
         script.run(entry);
     }
     Script::restart();

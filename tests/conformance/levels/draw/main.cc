@@ -1,4 +1,4 @@
-// gavel-draw: prints scripts for gavel-play (tests/conformance/levels/README.md).
+// gavel-draw prints scripts for gavel-play (see tests/conformance/levels/README.md).
 #include <charconv>
 #include <optional>
 #include <string_view>
@@ -15,7 +15,7 @@ std::optional<std::uint64_t> number_in(std::string_view word) {
     return number;
 }
 
-int tell_usage() {
+int print_usage() {
     std::cerr
         << "usage: gavel-draw LEVEL (written | SEED)...    (tests/conformance/levels/README.md)\n";
     return 2;
@@ -26,14 +26,14 @@ int tell_usage() {
 int main(int count, char** words) {
     std::ios::sync_with_stdio(false);
     const std::uint64_t level = count > 1 ? number_in(words[1]).value_or(0) : 0;
-    if (level == 0 || level > gavel::statemachine::newest_level) return tell_usage();
+    if (level == 0 || level > gavel::statemachine::newest_level) return print_usage();
     for (const auto word : std::vector<std::string_view>(words + 2, words + count)) {
         if (word == "written") {
             gavel::levels::print_written_scripts(level);
         } else if (const auto seed = number_in(word)) {
             gavel::levels::print_drawn_script(level, *seed);
         } else {
-            return tell_usage();
+            return print_usage();
         }
     }
 }

@@ -11,17 +11,18 @@
 
 namespace gavel::levels {
 
-// Some differ only in blanks that a comparison of JSON skips, others in blanks that it must not.
+// Some of these differ only in whitespace that a JSON comparison ignores, and others in whitespace
+// that it must not ignore.
 inline constexpr std::array json_texts{R"({"a":"\" b"})", "{ \"a\"\t:\r\n\"\\\" b\" } ",
                                        R"({"a":"\"b"})", "12", "1 2"};
 
-// Prints a script for gavel-play. It executes the script meanwhile, so that a command can name the
-// sessions and tokens that there are.
+// Prints a script for gavel-play. It also executes the script, so that a command can refer to
+// existing sessions and tokens.
 class Script {
 public:
     Script(const std::string& name, const Limits& limits, std::uint64_t alpha,
            statemachine::FormatLevel level = statemachine::first_level)
-        : machine_(limits, alpha, founders()) {
+        : machine_(limits, alpha, initial_members()) {
         std::cout << "script " << name << '\n';
         const auto print = [&](std::string_view limit, auto field) {
             if (limits.*field == Limits{}.*field) return;
@@ -34,7 +35,7 @@ public:
         if (level > statemachine::first_level) run(statemachine::RaiseLevel{level, 1});
     }
 
-    // What cannot be decoded takes no slot.
+    // An entry that cannot be decoded takes no slot.
     void run(const statemachine::Entry& entry) {
         const std::string bytes = proto::encode(entry);
         std::cout << "entry " << boost::algorithm::hex_lower(bytes) << '\n';
@@ -42,7 +43,7 @@ public:
             machine_.apply(machine_.applied() + 1, *decoded);
         }
     }
-    // Gives its slot.
+    // Returns the command's slot.
     statemachine::Revision run(statemachine::Command command) {
         run({.stamp = 1'700'000'000'000, .command = std::move(command)});
         return machine_.applied();
@@ -59,11 +60,12 @@ private:
     statemachine::Machine machine_;
 };
 
-// Commands at random, under small limits or those of the product.
+// Prints random commands, under small limits or the product's.
 void print_drawn_script(statemachine::FormatLevel level, std::uint64_t seed);
-// What chance does not come upon: each size at its bound and beyond it, and long stories.
+// Prints the cases that random commands miss: each size at and beyond its limit, and long
+// sequences.
 void print_written_scripts(statemachine::FormatLevel level);
-// The written scripts for the idempotency keys of level 8.
+// Prints the hand-written scripts for the idempotency keys of level 8.
 void print_deduplication_scripts(statemachine::FormatLevel level);
 
 }  // namespace gavel::levels

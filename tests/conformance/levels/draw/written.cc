@@ -9,8 +9,8 @@ using namespace statemachine;  // NOLINT(google-build-using-namespace)
 
 using Text = const std::string&;
 
-// The numbers are written out: they belong to the level, whatever limits.h comes to say.
-void print_texts_at_their_bounds(FormatLevel level) {
+// The numbers are literals because they belong to the level, even if limits.h changes.
+void print_texts_at_their_limits(FormatLevel level) {
     Script script("texts", {}, 8, level);
     const SessionId session = script.run(OpenSession{.ttl = 1'000});
     const auto up_to = [&](std::size_t bound, const std::function<Command(Text)>& command_with) {
@@ -42,7 +42,7 @@ void print_texts_at_their_bounds(FormatLevel level) {
     Script::restart();
 }
 
-void print_lists_at_their_bounds(FormatLevel level) {
+void print_lists_at_their_limits(FormatLevel level) {
     Script script("lists", {}, 8, level);
     for (const std::size_t beyond : {0U, 1U}) {
         script.run(Transact{.compares = std::vector<Compare>(64 + beyond, {.name = "k"}),
@@ -60,7 +60,8 @@ void print_lists_at_their_bounds(FormatLevel level) {
     Script::restart();
 }
 
-// Each session holds a lock and waits for the next one's. The cycle is longer than what is told.
+// Each session holds a lock and waits for the next session's. The cycle is longer than an outcome
+// can report.
 void print_a_long_deadlock(FormatLevel level) {
     constexpr std::size_t length = 18;
     Script script("deadlock", {}, 8, level);
@@ -163,7 +164,7 @@ void print_json_compared(FormatLevel level) {
     }
 }
 
-// What level 2 corrected, in the smallest stories.
+// Prints the shortest sequences that show what level 2 corrected.
 void print_what_level_2_changed(FormatLevel level) {
     Script script("level-2", {.versions_per_key = 2}, 8, level);
     for (const std::size_t size : {256U, 257U}) {
@@ -298,7 +299,7 @@ void print_sessions_opened_by_acquires(FormatLevel level) {
     for (const char* lock : {"a", "b"}) script.run(AcquireLock{.name = lock, .ttl = 1'000});
 }
 
-void print_access_at_its_bounds(FormatLevel level) {
+void print_access_at_its_limits(FormatLevel level) {
     Script script("access", {}, 8, level);
     std::cout << "access-limits\n";
     const auto change = [&script](AccessChange what) {
@@ -331,8 +332,8 @@ void print_access_at_its_bounds(FormatLevel level) {
 }  // namespace
 
 void print_written_scripts(FormatLevel level) {
-    print_texts_at_their_bounds(level);
-    print_lists_at_their_bounds(level);
+    print_texts_at_their_limits(level);
+    print_lists_at_their_limits(level);
     print_a_long_deadlock(level);
     print_small_limits_met(level);
     print_too_much_of_keys(level);
@@ -341,9 +342,9 @@ void print_written_scripts(FormatLevel level) {
     print_writes_under_a_lost_lock(level);
     print_json_compared(level);
     if (level > first_level) print_what_level_2_changed(level);
-    if (level >= access_level) print_access_at_its_bounds(level);
+    if (level >= access_level) print_access_at_its_limits(level);
     if (level >= signature_level) print_what_level_4_changed(level);
-    if (level >= courtesy_level) print_what_level_5_changed(level);
+    if (level >= graceful_locks_level) print_what_level_5_changed(level);
     if (level >= consul_level) print_what_level_6_changed(level);
     if (level >= sequence_level) {
         // The recording of level 7 was frozen without this script.

@@ -1,4 +1,4 @@
-// What all programs share. Each is run with a member's address and a name for its lock and its keys.
+// All programs share this module. Each gets a member's address and a name for its lock and keys.
 declare const process: {argv: string[]};
 
 export const [address, name] = process.argv.slice(2);
@@ -23,7 +23,7 @@ export async function sameBytes(got: Blob | undefined): Promise<void> {
     same([...new Uint8Array(await got.arrayBuffer())], [...bytes]);
 }
 
-// A program that ends without this has not come to its end.
+// The final line shows that the program ran to its end.
 export function run(program: () => Promise<void>): void {
     void program().then(() => console.log('done'));
 }

@@ -1,7 +1,7 @@
 import {address, base64, check, key, metadata, name, prefix, run, same, text} from './common';
 import {ConfigService, LocksService, OpenAPI, WatchesService} from './made';
 
-// Each answer is typed as "or a Problem", although a problem is thrown.
+// Each response is typed as "or a Problem", although a problem is thrown.
 run(async () => {
     OpenAPI.BASE = address;
     const held = await LocksService.acquireLock({name, ttl: '60s', requestBody: {metadata}});

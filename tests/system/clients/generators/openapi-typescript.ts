@@ -2,7 +2,7 @@ import createClient from 'openapi-fetch';
 import {address, binary, bytes, check, key, metadata, name, prefix, run, same, sameBytes, text} from './common';
 import type {components, paths} from './made/client';
 
-// openapi-fetch hands a stream over as bytes.
+// openapi-fetch delivers a stream as bytes.
 async function firstPut(stream: ReadableStream<Uint8Array>): Promise<components['schemas']['PutEvent']> {
     const reader = stream.getReader();
     const decoder = new TextDecoder();

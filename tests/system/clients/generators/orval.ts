@@ -1,7 +1,7 @@
 import {address, bytes, check, key, metadata, name, prefix, run, same, sameBytes, text} from './common';
 import {acquireLock, explainLock, getKey, listKeys, putKey, releaseLock, watch} from './made/client';
 
-// Unless `baseUrl` is configured, the client asks for paths, as a page would.
+// Unless `baseUrl` is configured, the client requests bare paths, as a web page would.
 const plainFetch = fetch;
 globalThis.fetch = (path, options) => plainFetch(`${address}${path}`, options);
 

@@ -1,4 +1,5 @@
-// usage: node in_javascript.mjs PORT    What a program does with npm's consul.
+// usage: node in_javascript.mjs PORT
+// Uses npm's consul package as an application would.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createRequire } from "node:module";
@@ -7,7 +8,7 @@ import { createRequire } from "node:module";
 const Consul = createRequire(import.meta.url)("consul");
 const consul = new Consul({ port: Number(process.argv[2]) });
 const { kv, session } = consul;
-const refused = undefined; // What the package makes of the answer `false`.
+const refused = undefined; // The package returns this for the response `false`.
 
 assert.equal(await kv.set("js/a b", "1"), true);
 const watch = consul.watch({ method: kv.get, options: { key: "js/a b" } });

@@ -1,4 +1,4 @@
-# Ansible's modules for Consul. The variable `agent_port` names a member.
+# This playbook uses Ansible's modules for Consul. The variable `agent_port` names a member.
 - hosts: localhost
   connection: local
   gather_facts: false

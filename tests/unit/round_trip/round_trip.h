@@ -12,17 +12,17 @@
 
 namespace gavel {
 
-// What becomes of commands on their way through a cluster: each message that carries them, the log,
-// the rows of the state on the disk, and a snapshot for another member. Says what does not come out
-// as it went in.
-class Way {
+// Passes commands through every encoding that a cluster uses: the messages that carry them, the
+// log, the state's rows on disk, and a snapshot for another member. It fails the test if anything
+// changes on the way.
+class RoundTrip {
 public:
     void take(const statemachine::Entry& entry, const statemachine::Applied& applied);
-    // Stores what has changed; a member that starts from that, and one that fetches it, are to have
-    // the same state.
+    // Stores the changed rows. Checks that a member that restarts from them, and one that fetches
+    // them as a snapshot, have the same state.
     void store(const statemachine::Machine& machine);
 
-    // What was met: commands by index(), and tables that rows were put in.
+    // These return the kinds of command seen, by index(), and the tables that were written.
     const std::set<std::size_t>& commands() const { return commands_; }
     const std::set<statemachine::Table>& tables() const { return tables_; }
     std::size_t count() const { return count_; }

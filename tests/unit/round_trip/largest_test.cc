@@ -4,9 +4,9 @@
 
 #include "proto/codec.h"
 #include "statemachine/limits.h"
-#include "statemachine/locks/sharing.h"
+#include "statemachine/locks/holder_limit.h"
 #include "tests/unit/api/desk.h"
-#include "tests/unit/whole_way/way.h"
+#include "tests/unit/round_trip/round_trip.h"
 
 namespace gavel {
 namespace {
@@ -16,24 +16,24 @@ using statemachine::Machine;
 
 constexpr statemachine::Limits limits{};
 
-// The most that one request changes goes where everything else goes.
+// Checks that the largest changes that one request can make survive the round trip.
 class LargestChange : public testing::Test {
 protected:
     LargestChange() {
         desk.gateway.on_applied = [this](const auto& entry, const auto& applied) {
-            way.take(entry, applied);
+            round_trip.take(entry, applied);
         };
     }
 
     void store() {
         desk.gateway.read({.stale = true},
                           [this](const Machine* state, const std::optional<core::Failure>&) {
-                              way.store(*state);
+                              round_trip.store(*state);
                           });
     }
 
     const std::string label = std::string(statemachine::label_bytes_max, 'x');
-    Way way;
+    RoundTrip round_trip;
     Desk desk;
 };
 
@@ -55,7 +55,7 @@ TEST_F(LargestChange, TakesALockFromAllWhoShareItAndHandsItToAsManyOthers) {
     store();
 }
 
-TEST_F(LargestChange, TakesALockFromTheLargerCrowdOfLevel8AndStaysInTheHistory) {
+TEST_F(LargestChange, TakesALockFromTheMostHoldersOfLevel8AndStaysInTheHistory) {
     constexpr std::size_t holders = statemachine::holders_max(limits, statemachine::sequence_level);
     static_assert(holders >= 10'000);
     desk.change_access(statemachine::EnableAccess{});
@@ -102,8 +102,8 @@ TEST_F(LargestChange, DeletesAsManyKeysAsItMayAndPutsTheLargestValue) {
     store();
 }
 
-// Of how much time sessions have left.
-TEST_F(LargestChange, IsFollowedByQuestionsThatTheLeaderCanRead) {
+// These queries ask for the remaining lifetime of sessions.
+TEST_F(LargestChange, LeadsToLeaseQueriesThatTheLeaderCanDecode) {
     const std::string lock = "l";
     for (std::size_t i = 0; i <= statemachine::leases_max; ++i) {
         desk.gateway.run(statemachine::AcquireLock{.name = lock,

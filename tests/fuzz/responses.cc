@@ -1,4 +1,4 @@
-// Targets: what the command line reads from a server.
+// These targets cover what the CLI reads from a server.
 
 #include <arpa/inet.h>
 #include <sys/socket.h>
@@ -46,10 +46,10 @@ Inputs extreme_streams() {
     return {repeated("data:\n", mib / 6), repeated("id:1\n\n", mib / 6), std::string(mib, 'a')};
 }
 
-// On a free port of loopback. It gives each connection the same bytes.
-class Answerer {
+// A server on a free loopback port that sends the same bytes on every connection.
+class FixedServer {
 public:
-    Answerer() {
+    FixedServer() {
         sockaddr_in address{.sin_family = AF_INET, .sin_port = 0, .sin_addr = {}, .sin_zero = {}};
         address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
         socklen_t size = sizeof address;
@@ -61,7 +61,7 @@ public:
         std::thread([this] { serve(); }).detach();
     }
 
-    void answer_with(std::string_view bytes) {
+    void respond_with(std::string_view bytes) {
         const std::lock_guard guard(mutex_);
         bytes_ = bytes;
     }
@@ -87,9 +87,10 @@ private:
     std::string bytes_;
 };
 
-void read_answer(std::string_view input) {
-    static Answerer& server = *new Answerer;  // Its thread outlives all destructors.
-    server.answer_with(input);
+void read_response(std::string_view input) {
+    // The server is leaked because its thread outlives all destructors.
+    static FixedServer& server = *new FixedServer;
+    server.respond_with(input);
     const net::HttpRequest request{.target = "/", .time_limit = std::chrono::minutes(1)};
     std::string pieces;
     const auto streamed = net::HttpClient().stream(server.endpoint(), request, [&](auto piece) {
@@ -104,7 +105,7 @@ void read_answer(std::string_view input) {
     demand(pieces == whole->body, "a body is the same as a stream");
 }
 
-Inputs some_answers() {
+Inputs some_responses() {
     return {"HTTP/1.1 200 OK\r\nGavel-Revision: 3\r\nContent-Length: 2\r\n\r\n{}",
             "HTTP/1.1 200 OK\r\nGavel-Revision: 3\r\nTransfer-Encoding: chunked\r\n\r\n"
             "2;a\r\nab\r\n0\r\nLate: field\r\n\r\n",
@@ -112,7 +113,7 @@ Inputs some_answers() {
             "HTTP/1.0 503 Busy\r\nRetry-After: 1\r\n\r\nuntil the end"};
 }
 
-Inputs extreme_answers() {
+Inputs extreme_responses() {
     const std::string head = "HTTP/1.1 200 OK\r\nGavel-Revision: 3\r\n";
     const std::string chunked = head + "Transfer-Encoding: chunked\r\n\r\n";
     return {head + numbered("A", ":\r\n", 100'000),
@@ -127,6 +128,6 @@ Inputs extreme_answers() {
 }  // namespace
 
 Target sse_target() { return {"sse", read_events, some_streams, extreme_streams}; }
-Target cli_http_target() { return {"cli-http", read_answer, some_answers, extreme_answers}; }
+Target cli_http_target() { return {"cli-http", read_response, some_responses, extreme_responses}; }
 
 }  // namespace gavel::fuzz

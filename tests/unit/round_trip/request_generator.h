@@ -14,19 +14,19 @@ namespace gavel {
 
 struct DrawnRequest {
     api::Request request{};
-    bool fits = true;  // Nothing in it is beyond its limit.
+    bool fits = true;  // This is set if no value exceeds its limit.
     bool is_at_socket = false;
     bool speaks_consul = false;
 };
 
-// Random requests of every kind that changes something, whose values are at their limits, just
-// below or, rarely, just above; and the commands that members propose by themselves.
-class Requests {
+// Generates random write requests of every kind, with values at their limits, just below them or,
+// rarely, just above. It also generates the commands that members propose themselves.
+class RequestGenerator {
 public:
-    explicit Requests(std::uint64_t seed) : prng_(seed) {}
+    explicit RequestGenerator(std::uint64_t seed) : prng_(seed) {}
 
     DrawnRequest next(const statemachine::Machine& state);
-    statemachine::Command own_command(const statemachine::Machine& state);
+    statemachine::Command internal_command(const statemachine::Machine& state);
 
 private:
     std::uint64_t around(std::uint64_t least, std::uint64_t most);
@@ -55,14 +55,14 @@ private:
     void set_quota();
     void change_members(const statemachine::Machine& state);
     void change_access(const statemachine::Machine& state);
-    void ask_consul(const statemachine::Machine& state);
+    void consul_request(const statemachine::Machine& state);
     std::string condition(const statemachine::Machine& state);
     std::string operation(const std::string& key);
 
     Prng prng_;
     api::ServerOptions options_{};
     DrawnRequest drawn_{};
-    std::uint64_t newcomers_ = 0;
+    std::uint64_t added_members_ = 0;
 };
 
 }  // namespace gavel

@@ -1,4 +1,4 @@
-#include "tests/unit/whole_way/requests.h"
+#include "tests/unit/round_trip/request_generator.h"
 
 #include <algorithm>
 #include <iterator>
@@ -10,9 +10,9 @@
 #include "api/numbers.h"
 #include "base/address.h"
 #include "base/hex.h"
-#include "statemachine/access/book.h"
+#include "statemachine/access/access_state.h"
 #include "statemachine/limits.h"
-#include "statemachine/locks/sharing.h"
+#include "statemachine/locks/holder_limit.h"
 
 namespace gavel {
 
@@ -38,10 +38,10 @@ std::string joined(const std::vector<std::string>& parts) {
 
 }  // namespace
 
-DrawnRequest Requests::next(const Machine& state) {
+DrawnRequest RequestGenerator::next(const Machine& state) {
     drawn_ = {};
     if (state.globals().level >= statemachine::consul_level && prng_.chance(25)) {
-        ask_consul(state);
+        consul_request(state);
         return std::move(drawn_);
     }
     const bool knows_access = state.globals().level >= statemachine::access_level;
@@ -99,8 +99,8 @@ DrawnRequest Requests::next(const Machine& state) {
     return std::move(drawn_);
 }
 
-// A number that may be from `least` to `most`.
-std::uint64_t Requests::around(std::uint64_t least, std::uint64_t most) {
+// Returns a number near the ends of the range, or rarely one just above it.
+std::uint64_t RequestGenerator::around(std::uint64_t least, std::uint64_t most) {
     switch (prng_.below(16)) {
         case 0:
             drawn_.fits = false;
@@ -115,35 +115,35 @@ std::uint64_t Requests::around(std::uint64_t least, std::uint64_t most) {
     }
 }
 
-std::string Requests::text(std::size_t most) {
+std::string RequestGenerator::text(std::size_t most) {
     std::string text(around(1, most), 'x');
     if (text.size() > 1 && prng_.chance(30)) text.replace(0, 2, "\xC3\xA9");
     return text;
 }
 
-// One of a few for each length, so that requests have to do with each other.
-std::string Requests::name(char kind) {
+// There are only a few names of each length, so that requests interact.
+std::string RequestGenerator::name(char kind) {
     std::string name = std::string(1, kind) + '/' + std::to_string(prng_.below(3));
     name.resize(around(3, statemachine::name_bytes_max), 'n');
     return name;
 }
 
-std::string Requests::metadata() {
+std::string RequestGenerator::metadata() {
     const std::string empty = R"({"m":""})";
     const auto size = around(empty.size(), statemachine::metadata_bytes_max);
     return R"({"m":")" + std::string(size - empty.size(), 'm') + R"("})";
 }
 
-std::string Requests::duration(milliseconds least, milliseconds most) {
+std::string RequestGenerator::duration(milliseconds least, milliseconds most) {
     const auto ms =
         around(static_cast<std::uint64_t>(least.count()), static_cast<std::uint64_t>(most.count()));
     return api::format_duration(milliseconds(ms));
 }
 
-// The longest hosts do not go with every port.
-std::string Requests::host_and_port() {
+// The longest host names do not fit with every port.
+std::string RequestGenerator::host_and_port() {
     const std::string port = ":" + std::to_string(prng_.chance(50) ? 65'535 : 1);
-    std::string host = "h" + std::to_string(newcomers_) + '-';
+    std::string host = "h" + std::to_string(added_members_) + '-';
     host.resize(
         std::max(around(1, std::min(host_bytes_max, statemachine::address_bytes_max - port.size())),
                  host.size()),
@@ -151,24 +151,24 @@ std::string Requests::host_and_port() {
     return host + port;
 }
 
-std::string Requests::session(const Machine& state) {
+std::string RequestGenerator::session(const Machine& state) {
     const auto& all = state.sessions();
     if (all.empty()) return "s99";
     return api::session_id(
         std::next(all.begin(), static_cast<long>(prng_.below(all.size())))->first);
 }
 
-void Requests::add_header(std::string_view name, std::string value) {
+void RequestGenerator::add_header(std::string_view name, std::string value) {
     drawn_.request.headers.push_back({std::string(name), std::move(value)});
 }
 
-void Requests::add_note() {
+void RequestGenerator::add_note() {
     if (prng_.chance(50)) add_header("gavel-author", text(statemachine::label_bytes_max));
     if (prng_.chance(50)) add_header("gavel-reason", text(statemachine::label_bytes_max));
 }
 
-// Of a lock that is held, mostly, or nothing would be written.
-void Requests::add_guard(const Machine& state) {
+// The guard usually names a held lock, because otherwise nothing would be written.
+void RequestGenerator::add_guard(const Machine& state) {
     if (!prng_.chance(20)) return;
     const auto locks = state.locks("", "", 10, {});
     const auto held =
@@ -181,7 +181,7 @@ void Requests::add_guard(const Machine& state) {
                                  ";session=" + api::session_id(holder.session));
 }
 
-void Requests::add_condition(const Machine& state) {
+void RequestGenerator::add_condition(const Machine& state) {
     if (!prng_.chance(30)) return;
     std::string tags;
     for (auto count = around(1, 128); count > 0; --count) {
@@ -190,13 +190,13 @@ void Requests::add_condition(const Machine& state) {
     add_header(prng_.chance(20) ? "if-match" : "if-none-match", tags);
 }
 
-std::string Requests::mode_and_limit(const Machine& state) {
+std::string RequestGenerator::mode_and_limit(const Machine& state) {
     if (prng_.chance(50)) return field("mode", text_of(prng_.chance(50) ? "shared" : "exclusive"));
     return field("limit",
                  std::to_string(around(1, holders_max(state_limits, state.globals().level))));
 }
 
-void Requests::open_session() {
+void RequestGenerator::open_session() {
     std::vector<std::string> fields;
     if (prng_.chance(70))
         fields.push_back(field("name", text_of(text(statemachine::label_bytes_max))));
@@ -213,11 +213,11 @@ void Requests::open_session() {
         .method = Method::post, .target = "/v1/sessions", .body = '{' + joined(fields) + '}'};
 }
 
-void Requests::end_session(const Machine& state) {
+void RequestGenerator::end_session(const Machine& state) {
     drawn_.request = {.method = Method::remove, .target = "/v1/sessions/" + session(state)};
 }
 
-void Requests::acquire(const Machine& state) {
+void RequestGenerator::acquire(const Machine& state) {
     std::vector<std::string> fields{mode_and_limit(state)};
     std::string query = "?wait=" + duration(milliseconds(0), options_.wait_max);
     if (prng_.chance(20)) {
@@ -233,7 +233,7 @@ void Requests::acquire(const Machine& state) {
                       .body = '{' + joined(fields) + '}'};
 }
 
-void Requests::acquire_several(const Machine& state) {
+void RequestGenerator::acquire_several(const Machine& state) {
     std::vector<std::string> locks;
     for (auto count = around(1, statemachine::locks_per_command_max); count > 0; --count) {
         std::string lock = "l/" + std::to_string(count % 10) + std::to_string(count);
@@ -254,7 +254,7 @@ void Requests::acquire_several(const Machine& state) {
         .method = Method::post, .target = "/v1/locks", .body = '{' + joined(fields) + '}'};
 }
 
-void Requests::release(const Machine& state) {
+void RequestGenerator::release(const Machine& state) {
     std::string query = "?session=" + session(state);
     if (prng_.chance(50)) {
         query = "?force=true&reason=" + percent_encode(text(statemachine::label_bytes_max)) +
@@ -265,7 +265,7 @@ void Requests::release(const Machine& state) {
     drawn_.request = {.method = Method::remove, .target = "/v1/locks/" + lock + query};
 }
 
-void Requests::put_key(const Machine& state) {
+void RequestGenerator::put_key(const Machine& state) {
     drawn_.request = {.method = Method::put, .target = "/v1/config/" + name('k')};
     if (prng_.chance(20)) drawn_.request.target += "?session=" + session(state);
     drawn_.request.body.assign(prng_.chance(10) ? around(1, statemachine::value_bytes_max) : 3,
@@ -278,7 +278,7 @@ void Requests::put_key(const Machine& state) {
     add_condition(state);
 }
 
-void Requests::delete_key(const Machine& state) {
+void RequestGenerator::delete_key(const Machine& state) {
     const bool recursive = prng_.chance(40);
     drawn_.request = {.method = Method::remove,
                       .target = "/v1/config/" + (recursive && prng_.chance(50) ? "k" : name('k')) +
@@ -288,7 +288,7 @@ void Requests::delete_key(const Machine& state) {
     if (!recursive) add_condition(state);
 }
 
-std::string Requests::condition(const Machine& state) {
+std::string RequestGenerator::condition(const Machine& state) {
     const auto kind = prng_.below(4);
     if (kind == 0) return '{' + field("lock", text_of(name('l'))) + ',' + field("token", "1") + '}';
     const std::string key = field("key", text_of(name('k')));
@@ -302,7 +302,7 @@ std::string Requests::condition(const Machine& state) {
     }
 }
 
-std::string Requests::operation(const std::string& key) {
+std::string RequestGenerator::operation(const std::string& key) {
     const std::string of = field("key", text_of(key));
     if (prng_.chance(30)) return '{' + field("get", '{' + of + '}') + '}';
     if (prng_.chance(20)) return '{' + field("delete", '{' + of + '}') + '}';
@@ -315,8 +315,9 @@ std::string Requests::operation(const std::string& key) {
     return '{' + field("put", '{' + put + '}') + '}';
 }
 
-// As many parts as there may be, in any of the three lists, and sometimes as large a body.
-void Requests::transact(const Machine& state) {
+// The transaction has up to the maximum number of parts, spread over its three lists, and sometimes
+// the largest body.
+void RequestGenerator::transact(const Machine& state) {
     const std::uint64_t parts = around(1, statemachine::transaction_parts_max);
     const std::uint64_t conditions = prng_.chance(30) ? parts - 1 : prng_.below(parts);
     const std::uint64_t otherwise = prng_.chance(50) ? 0 : prng_.below(parts - conditions);
@@ -326,7 +327,7 @@ void Requests::transact(const Machine& state) {
             lists[0].push_back(condition(state));
             continue;
         }
-        // Written once in each branch.
+        // Each key is written at most once in a branch.
         std::string key = "k/" + std::to_string(part % 10) + std::to_string(part);
         if (prng_.chance(10)) key.resize(around(key.size(), statemachine::name_bytes_max), 'n');
         lists[part < conditions + otherwise ? 1 : 2].push_back(operation(key));
@@ -351,7 +352,7 @@ void Requests::transact(const Machine& state) {
     add_guard(state);
 }
 
-void Requests::roll_back(const Machine& state) {
+void RequestGenerator::roll_back(const Machine& state) {
     const bool one = prng_.chance(50);
     std::vector<std::string> fields{
         field(one ? "key" : "prefix", text_of(one || prng_.chance(50) ? name('k') : "k/")),
@@ -366,8 +367,8 @@ void Requests::roll_back(const Machine& state) {
     add_guard(state);
 }
 
-// Some govern keys, whose values are no JSON.
-void Requests::set_schema() {
+// Some schemas apply to keys whose values are not JSON.
+void RequestGenerator::set_schema() {
     const std::string target = "/v1/schemas/" + name(prng_.chance(30) ? 'k' : 's');
     if (prng_.chance(40)) {
         drawn_.request = {.method = Method::remove, .target = target};
@@ -381,7 +382,7 @@ void Requests::set_schema() {
         .body = R"({"description":")" + std::string(size - empty.size(), 'd') + R"("})"};
 }
 
-void Requests::set_quota() {
+void RequestGenerator::set_quota() {
     const bool of_everything = prng_.chance(20);
     const std::string target = "/v1/quotas" + (of_everything ? "" : '/' + name('q'));
     if (prng_.chance(30)) {
@@ -389,7 +390,7 @@ void Requests::set_quota() {
         return;
     }
     std::vector<std::string> fields;
-    // One of everything that is small would leave nothing to be done.
+    // A small global quota would block all later requests.
     const std::uint64_t least = of_everything ? 1'000 : 0;
     fields.push_back(field("keys", std::to_string(around(least, state_limits.keys))));
     if (!of_everything && prng_.chance(50)) {
@@ -401,9 +402,9 @@ void Requests::set_quota() {
     drawn_.request = {.method = Method::put, .target = target, .body = '{' + joined(fields) + '}'};
 }
 
-void Requests::change_members(const Machine& state) {
+void RequestGenerator::change_members(const Machine& state) {
     const auto& members = state.globals().epochs.back().members;
-    // Not the first one, for whom everything here is asked.
+    // The first member is avoided, because it serves all requests of this test.
     const auto& someone = members[std::min(members.size() - 1, 1 + prng_.below(members.size()))];
     const std::string target = "/v1/members/" + std::to_string(someone.id);
     switch (someone.id == 1 ? 7 : prng_.below(8)) {
@@ -430,7 +431,7 @@ void Requests::change_members(const Machine& state) {
         default:
             break;
     }
-    std::string name = "m" + std::to_string(++newcomers_) + '-';
+    std::string name = "m" + std::to_string(++added_members_) + '-';
     name.resize(std::max(around(1, statemachine::member_name_bytes_max), name.size()), 'm');
     std::vector<std::string> fields{field("name", text_of(name)),
                                     field("peer_address", text_of(host_and_port()))};
@@ -443,7 +444,7 @@ void Requests::change_members(const Machine& state) {
                       .body = '{' + joined(fields) + '}'};
 }
 
-void Requests::change_access(const Machine& state) {
+void RequestGenerator::change_access(const Machine& state) {
     using statemachine::access_name_bytes_max;
     const auto access_name = [this] { return std::string(around(1, access_name_bytes_max), 'a'); };
     const auto several = [this](std::size_t most, const auto& element) {
@@ -491,7 +492,7 @@ void Requests::change_access(const Machine& state) {
     drawn_.is_at_socket = true;
 }
 
-void Requests::ask_consul(const Machine& state) {
+void RequestGenerator::consul_request(const Machine& state) {
     drawn_.speaks_consul = drawn_.is_at_socket = true;
     api::Request& request = drawn_.request;
     request.method = Method::put;
@@ -514,7 +515,7 @@ void Requests::ask_consul(const Machine& state) {
     }
 }
 
-statemachine::Command Requests::own_command(const Machine& state) {
+statemachine::Command RequestGenerator::internal_command(const Machine& state) {
     using namespace statemachine;  // NOLINT(google-build-using-namespace)
     const auto& sessions = state.sessions();
     const SessionId first = sessions.empty() ? 0 : sessions.begin()->first;
@@ -532,9 +533,9 @@ statemachine::Command Requests::own_command(const Machine& state) {
         case 1:
             return ExpireSession{first, started};
         case 2: {
-            ExpireSessions lapsed{.sessions = {}, .leader_start = started};
-            lapsed.sessions.assign(expired_sessions_max, first);
-            return lapsed;
+            ExpireSessions expired{.sessions = {}, .leader_start = started};
+            expired.sessions.assign(expired_sessions_max, first);
+            return expired;
         }
         case 3:
             if (waiters.empty()) return LeaveQueue{std::string(name_bytes_max, 'l'), first, 1};
@@ -544,11 +545,11 @@ statemachine::Command Requests::own_command(const Machine& state) {
             if (delayed.empty()) return EndLockDelay{std::string(name_bytes_max, 'l'), 1};
             return EndLockDelay{delayed.front()->name, delayed.front()->delayed_at};
         default: {
-            PinMembers met;
+            PinMembers pin;
             for (const auto& member : state.globals().epochs.back().members) {
-                met.pins.push_back({.member = member.id, .incarnation = member.id + 1U});
+                pin.pins.push_back({.member = member.id, .incarnation = member.id + 1U});
             }
-            return met;
+            return pin;
         }
     }
 }

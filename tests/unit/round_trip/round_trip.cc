@@ -1,4 +1,4 @@
-#include "tests/unit/whole_way/way.h"
+#include "tests/unit/round_trip/round_trip.h"
 
 #include <gtest/gtest.h>
 
@@ -21,7 +21,7 @@ using statemachine::Row;
 
 constexpr paxos::MemberId m1{1}, m2{2};
 
-// As its receiver has it.
+// Encodes and decodes the message, and returns what its receiver would have.
 template <class Message>
 Message sent(const Message& message) {
     const std::string bytes = proto::encode(proto::PeerMessage(message));
@@ -32,7 +32,7 @@ Message sent(const Message& message) {
     return same ? std::get<Message>(std::move(*received)) : message;
 }
 
-void travel(const std::string& entry) {
+void check_messages_and_log(const std::string& entry) {
     EXPECT_LE(entry.size(), proto::command_bytes_max);
     const paxos::Value value{Bytes(entry)};
     const paxos::Proposal proposal{{7, m1}, value};
@@ -74,10 +74,10 @@ private:
 
 }  // namespace
 
-void Way::take(const statemachine::Entry& entry, const statemachine::Applied& applied) {
+void RoundTrip::take(const statemachine::Entry& entry, const statemachine::Applied& applied) {
     ++count_;
     commands_.insert(entry.command.index());
-    travel(proto::encode(entry));
+    check_messages_and_log(proto::encode(entry));
     for (const Row& row : applied.changed) {
         unstored_[row.key] = row.value;
         if (std::holds_alternative<std::monostate>(row.value)) continue;
@@ -89,7 +89,7 @@ void Way::take(const statemachine::Entry& entry, const statemachine::Applied& ap
     }
 }
 
-void Way::store(const Machine& machine) {
+void RoundTrip::store(const Machine& machine) {
     std::vector<Row> rows;
     for (auto& [key, value] : std::exchange(unstored_, {})) rows.push_back({key, value});
     store_.commit(rows, machine.globals());
@@ -105,8 +105,8 @@ void Way::store(const Machine& machine) {
     EXPECT_EQ(other->hash(), machine.hash());
 }
 
-// By a member that has nothing.
-std::unique_ptr<Machine> Way::fetched(const Machine& machine) const {
+// Transfers a snapshot to a member with an empty state, and returns that member's state.
+std::unique_ptr<Machine> RoundTrip::fetched(const Machine& machine) const {
     constexpr paxos::Tick now{1};
     std::optional<proto::SnapshotChunk> answer;
     core::SnapshotSource source(

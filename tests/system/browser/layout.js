@@ -1,5 +1,5 @@
 /* global document, getComputedStyle, innerWidth, window */
-// Runs in the page: what is wrong with how it looks.
+// This script runs in the page and reports faults of layout and contrast.
 
 /** @param {string} colour */
 function luminance(colour) {

@@ -18,13 +18,13 @@ NO_SESSIONS = [
 
 
 @dataclass
-class Drawn:
+class Request:
     method: str
     target: str
     body: bytes = b''
 
 
-class Drawing:
+class RequestGenerator:
     """Generates one round's requests. Its keys have their own prefix, so no lock-delay ends while they are in
     use."""
 
@@ -33,7 +33,7 @@ class Drawing:
         self.sessions = 0
         self.indexes: dict[str, str] = {}  # This holds the last returned index of each key.
 
-    def next(self) -> Drawn:
+    def next(self) -> Request:
         kinds = [self.put, self.get, self.remove, self.transact, self.create_session, self.use_session]
         return self.chance.choices(kinds, [30, 25, 6, 25, 4 if self.sessions > 1 else 40, 8])[0]()
 
@@ -55,7 +55,7 @@ class Drawing:
     def flags(self) -> int:
         return self.chance.choice([0, 0, 7, 16210313421097356768, 2**64 - 1])
 
-    def at_key(self, method: str, key: str, query: list[str], body: bytes = b'') -> Drawn:
+    def at_key(self, method: str, key: str, query: list[str], body: bytes = b'') -> Request:
         if self.rarely():
             query.append(
                 self.chance.choice([
@@ -63,9 +63,9 @@ class Drawing:
                     'index=0', 'stale', 'stale&consistent', 'consistent=', 'flags=x', f'flags={2**64}',
                     'cas=', 'unknown=1', 'token=t']))
         self.chance.shuffle(query)
-        return Drawn(method, f'kv/{quote(key, safe=self.chance.choice(["/", ""]))}?{"&".join(query)}', body)
+        return Request(method, f'kv/{quote(key, safe=self.chance.choice(["/", ""]))}?{"&".join(query)}', body)
 
-    def put(self) -> Drawn:
+    def put(self) -> Request:
         key = self.key(NAMES)
         ways = ['', f'cas={self.index(key)}', f'acquire={self.session()}', f'release={self.session()}']
         query = self.chance.choices(ways, [2, 2, 4, 2], k=2 if self.rarely() else 1)
@@ -73,13 +73,13 @@ class Drawing:
             query.append(f'flags={flags}')
         return self.at_key('PUT', key, query, self.chance.choice(VALUES))
 
-    def get(self) -> Drawn:
+    def get(self) -> Request:
         way = self.chance.choice([
             '', '', '', 'raw', 'recurse', 'recurse=false&raw', 'keys', 'keys&recurse', 'keys&separator=/',
             'keys&separator=b', 'keys&separator=/b', 'keys&separator='])
         return self.at_key('GET', self.key(NAMES if way in ('', 'raw') else PREFIXES), [way])
 
-    def remove(self) -> Drawn:
+    def remove(self) -> Request:
         key = self.key(NAMES)
         way = self.chance.choice(['', '', f'cas={self.index(key)}', f'cas={self.index(key)}', 'recurse'])
         return self.at_key('DELETE', self.key(PREFIXES) if way == 'recurse' else key, [way])
@@ -94,11 +94,11 @@ class Drawing:
                 'Verb': verb, 'Key': key, 'Value': base64.b64encode(self.chance.choice(VALUES)).decode(),
                 'Flags': self.flags(), 'Index': f'#{self.index(key)}#', 'Session': self.session()}}
 
-    def transact(self) -> Drawn:
+    def transact(self) -> Request:
         operations = [self.operation() for _ in range(self.chance.choice([0, 1, 1, 1, 1, 2, 2, 2, 3, 5]))]
-        return Drawn('PUT', 'txn', json.dumps(operations).replace('"#', '').replace('#"', '').encode())
+        return Request('PUT', 'txn', json.dumps(operations).replace('"#', '').replace('#"', '').encode())
 
-    def create_session(self) -> Drawn:
+    def create_session(self) -> Request:
         usual: dict[str, list[object]] = {
             'Name': ['s', '<ü>'], 'Behavior': ['release', 'delete', ''], 'TTL': ['', '0s', '600.0s', '24h'],
             'Checks': [[], ['serfHealth']], 'Node': ['n1', 'N1'], 'Unknown': [1]}
@@ -109,10 +109,10 @@ class Drawing:
                   for name, values in usual.items() if self.chance.random() < 0.6}
         fields['LockDelay'] = self.chance.choice([0, 0, '0s', 60, '1m', 60_000_000_000])
         spelled = {self.chance.choice([name, name.lower()]): value for name, value in fields.items()}
-        return Drawn('PUT', 'session/create', json.dumps(spelled).encode())
+        return Request('PUT', 'session/create', json.dumps(spelled).encode())
 
-    def use_session(self) -> Drawn:
+    def use_session(self) -> Request:
         method, target = self.chance.choice([('PUT', 'destroy/'), ('PUT', 'destroy/'), ('PUT', 'renew/'),
                                              ('GET', 'info/'), ('GET', 'renew/'), ('GET', 'list'),
                                              ('GET', 'node/n1')])
-        return Drawn(method, f'session/{target}{self.session() if target.endswith("/") else ""}')
+        return Request(method, f'session/{target}{self.session() if target.endswith("/") else ""}')
