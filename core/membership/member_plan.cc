@@ -19,13 +19,13 @@ using statemachine::Role;
 using Level = PlanReason::Level;
 using MemberList = std::vector<Member>;
 
-const Member* find_member(const MemberList& members, MemberNumber id) {
+const Member* member_in(const MemberList& members, MemberNumber id) {
     const auto at = std::ranges::find(members, id, &Member::id);
     return at != members.end() ? &*at : nullptr;
 }
 
 bool votes(const MemberList& members, MemberNumber id) {
-    const auto* member = find_member(members, id);
+    const auto* member = member_in(members, id);
     return member != nullptr && member->role == Role::voter;
 }
 
@@ -123,7 +123,7 @@ struct ChangesOf {
         return {add};
     }
     std::vector<statemachine::MemberChange> operator()(statemachine::SetAddress set) const {
-        if (const auto* member = find_member(present, set.member)) {
+        if (const auto* member = member_in(present, set.member)) {
             set.peer_address = new_address_to_record(status, *member, set.peer_address);
         }
         return {set};
@@ -131,7 +131,7 @@ struct ChangesOf {
     std::vector<statemachine::MemberChange> operator()(
         const statemachine::RemoveMember& wish) const {
         const bool was_removed =
-            wish.member < status.next_member && find_member(present, wish.member) == nullptr;
+            wish.member < status.next_member && member_in(present, wish.member) == nullptr;
         if (was_removed) return {};
         return {wish};
     }
@@ -301,7 +301,7 @@ void judge_voters(const Status& status, const MemberList& present, MemberPlan& p
     const bool leads_on = std::ranges::find(after.ids, leader) != after.ids.end();
     if (votes(present, leader) && !leads_on) {
         reasons.push_back({Level::note, "leader-leaves",
-                           called(*find_member(present, leader)) +
+                           called(*member_in(present, leader)) +
                                " is the leader; leadership will move to another voter",
                            leader});
     }
@@ -373,7 +373,7 @@ MemberPlan plan_members(const Status& status, const MemberWish& wish,
     if (auto* changed = std::get_if<statemachine::MembersChanged>(&plan.expected)) {
         MemberList members = globals.epochs.back().members;
         for (auto& member : members) {
-            if (find_member(present, member.id) == nullptr) member.id = 0;
+            if (member_in(present, member.id) == nullptr) member.id = 0;
         }
         plan.epoch = changed->epoch;
         plan.from_slot = changed->first_slot;
@@ -388,11 +388,12 @@ MemberPlan plan_members(const Status& status, const MemberWish& wish,
     plan.members = planned(status, present);
     plan.after = plan.before;
     if (const auto* refused = std::get_if<statemachine::MembersRefused>(&plan.expected)) {
-        plan.reasons.push_back(
-            {Level::impossible, reason_code(refused->reason), explain(*refused), refused->member});
+        plan.reasons.push_back({Level::impossible, reason_code(refused->reason),
+                                refusal_text(*refused), refused->member});
     } else {
-        plan.reasons.push_back({Level::impossible, "epoch-mismatch",
-                                explain(std::get<statemachine::EpochMismatch>(plan.expected))});
+        plan.reasons.push_back(
+            {Level::impossible, "epoch-mismatch",
+             refusal_text(std::get<statemachine::EpochMismatch>(plan.expected))});
     }
     return plan;
 }

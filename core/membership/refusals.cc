@@ -2,7 +2,7 @@
 
 namespace gavel::core {
 
-std::string explain(const statemachine::MembersRefused& outcome) {
+std::string refusal_text(const statemachine::MembersRefused& outcome) {
     using Reason = statemachine::MembersRefused::Reason;
     const std::string member = "member " + std::to_string(outcome.member);
     switch (outcome.reason) {
@@ -34,7 +34,7 @@ std::string explain(const statemachine::MembersRefused& outcome) {
     return "all member IDs have been used";
 }
 
-std::string explain(const statemachine::EpochMismatch& outcome) {
+std::string refusal_text(const statemachine::EpochMismatch& outcome) {
     return "the membership changed concurrently; the latest epoch is " +
            std::to_string(outcome.present);
 }

@@ -9,8 +9,8 @@
 // change itself use the same words.
 namespace gavel::core {
 
-std::string explain(const statemachine::MembersRefused& outcome);
-std::string explain(const statemachine::EpochMismatch& outcome);
+std::string refusal_text(const statemachine::MembersRefused& outcome);
+std::string refusal_text(const statemachine::EpochMismatch& outcome);
 
 // Returns a code such as "name-taken". The codes are part of the API.
 std::string_view reason_code(statemachine::MembersRefused::Reason reason);
