@@ -103,6 +103,8 @@ public:
         applied.got = answer.repeated ? got_before(entry, applied.outcome) : std::move(step.got);
         applied.events = history_.add(step);
         applied.changed = rows_.take_changed();
+        collect_wait_events(applied.changed, wait_events_);
+        applied.waits = wait_events_;
         globals_.history_floor = history_.floor();
         globals_.versions_floor = versions_.floor();
         globals_.rows_hash = rows_.hash();
@@ -150,6 +152,7 @@ public:
     Globals globals_;
     Members members_{limits_, globals_};
     Rows rows_;
+    std::vector<WaitEvent> wait_events_;  // Every command reuses this, to save an allocation.
     Requests requests_{limits_};
     Deduplication deduplication_{limits_, globals_};
     Quotas quotas_{limits_};

@@ -17,6 +17,7 @@
 #include "statemachine/keys/key_view.h"
 #include "statemachine/keys/past.h"
 #include "statemachine/limits.h"
+#include "statemachine/locks/wait_events.h"
 #include "statemachine/outcomes.h"
 #include "statemachine/state.h"
 #include "statemachine/views.h"
@@ -40,6 +41,8 @@ struct Applied {
     // has been replaced since; the outcome tells which.
     std::vector<Ptr<KeyValue>> got{};
     Ptr<Rights> certified{};  // Whom the caller's certificate proved. Null: it came without one.
+    // The lock waits that began or ended. This view is valid until the next apply().
+    std::span<const WaitEvent> waits{};
 };
 
 // The replicated state: sessions, locks, keys, and what has been seen of requests. A plain data
