@@ -1,0 +1,95 @@
+#include "core/state/execution_queue.h"
+
+#include <algorithm>
+#include <array>
+#include <span>
+#include <string_view>
+#include <utility>
+
+#include "proto/codec.h"
+
+namespace gavel::core {
+
+using Fate = Turn::Named::Fate;
+
+ExecutionQueue::ExecutionQueue(const Context& context, Turn& turn)
+    : context_(context), turn_(turn) {
+    for (const paxos::Slot slot : context.config.skipped) {
+        const bool behind = slot.number <= context.machine.applied();
+        turn.named.push_back({slot, behind ? Fate::behind : Fate::awaited});
+    }
+}
+
+void ExecutionQueue::push(paxos::Chosen&& chosen) {
+    bytes_ += chosen.value.command.size();
+    chosen_.push_back(std::move(chosen));
+}
+
+paxos::Chosen ExecutionQueue::pop() {
+    paxos::Chosen first = std::move(chosen_.front());
+    chosen_.pop_front();
+    bytes_ -= first.value.command.size();
+    return first;
+}
+
+bool ExecutionQueue::is_far_behind() const {
+    const CoreLimits& limits = context_.config.limits;
+    return chosen_.size() > limits.unexecuted || bytes_ > limits.unexecuted_bytes;
+}
+
+void ExecutionQueue::begin_turn() {
+    turn_cost_ = 0;
+    if (!chosen_.empty()) announced_ = chosen_.back().slot;
+}
+
+bool ExecutionQueue::has_due() const {
+    if (chosen_.empty()) return false;
+    if (is_far_behind() || !undecodable_.empty()) return true;
+    // Estimating a cost can be slow, so a postponed command is not examined twice in one turn.
+    const bool is_postponed = turn_.long_command_follows && chosen_.front().slot > announced_;
+    return turn_cost_ < context_.config.limits.turn_cost && !is_postponed;
+}
+
+// A command that can be decoded is executed even if its slot is named as skipped. Otherwise the
+// members that have the option would differ from those that do not.
+Result<statemachine::Entry> ExecutionQueue::decode_first() {
+    const paxos::Chosen& first = chosen_.front();
+    if (chosen_.size() > 1 && first.slot > prefetched_) prefetch_keys();
+    const CoreConfig& config = context_.config;
+    const bool is_empty = first.value.is_noop();
+    auto entry = is_empty ? make_error_code(boost::system::errc::no_message)
+                          : proto::decode_entry(first.value.command.view(), config.newest_level);
+    if (config.skipped.contains(first.slot)) {
+        const Fate without_command = is_empty ? Fate::empty : Fate::skipped;
+        turn_.named.push_back({first.slot, entry ? Fate::executed : without_command});
+    } else if (!entry && !is_empty) {
+        undecodable_.insert(first.slot);
+    }
+    return entry;
+}
+
+// The other members first learn that a long command is chosen. All then execute it at the same
+// time, and not one after the other.
+bool ExecutionQueue::postpone_first(std::uint64_t cost) {
+    const CoreConfig& config = context_.config;
+    const paxos::Chosen& first = chosen_.front();
+    const bool is_long = cost >= config.limits.turn_cost && cost >= config.limits.admission.heavy &&
+                         first.value.command.size() < cost / 2;
+    if (!is_long) return false;
+    turn_.long_command_follows =
+        first.slot > announced_ && !is_far_behind() && !config.skipped.contains(first.slot);
+    return turn_.long_command_follows;
+}
+
+void ExecutionQueue::prefetch_keys() {
+    std::array<std::string_view, statemachine::Machine::expected_max> keys{};
+    std::size_t count = 0;
+    for (std::size_t at = 0; at < std::min(chosen_.size(), keys.size()); ++at) {
+        prefetched_ = chosen_[at].slot;
+        keys[count] = proto::key_put_by(chosen_[at].value.command.view());
+        if (!keys[count].empty()) ++count;
+    }
+    context_.machine.expect(std::span(keys).first(count));
+}
+
+}  // namespace gavel::core
