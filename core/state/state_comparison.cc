@@ -1,0 +1,93 @@
+#include "core/state/state_comparison.h"
+
+#include <algorithm>
+
+namespace gavel::core {
+
+using paxos::MemberId;
+using statemachine::Revision;
+
+StateComparison::StateComparison(const Context& context, const PeerHealth& peers,
+                                 const FormatUpgrade& upgrade, Turn& turn,
+                                 const std::vector<proto::StateHash>& replayed)
+    : context_(context),
+      peers_(peers),
+      upgrade_(upgrade),
+      turn_(turn),
+      hashes_(context.self()),
+      last_attempt_at_(context.started_at) {
+    for (const auto& [slot, hash] : replayed) hashes_.note_own({slot}, hash);
+}
+
+void StateComparison::on_executed(paxos::Slot slot) {
+    if (slot.number % HashBook::every_slots != 0) return;
+    hashes_.note_own(slot, context_.machine.hash());
+    check_for_divergence();
+}
+
+void StateComparison::on_report(MemberId from, const std::vector<proto::StateHash>& hashes) {
+    hashes_.note(from, hashes);
+    check_for_divergence();
+}
+
+void StateComparison::on_current_hash(MemberId from, const proto::StateHash& state) {
+    if (state.slot == context_.machine.applied() && context_.globals().leader_start != 0) {
+        hashes_.compare_now(from, state, context_.machine.hash());
+    }
+}
+
+void StateComparison::on_rollback(MemberId peer) {
+    hashes_.on_gone_back(peer);
+    attempts_ = 0;
+}
+
+void StateComparison::check_for_divergence() {
+    if (const auto slot = hashes_.odd_one_out(context_.governing())) turn_.diverged = slot;
+}
+
+std::uint64_t StateComparison::tick() {
+    // The others may have passed the slot before they started, but may also never report a hash.
+    constexpr std::uint64_t attempts_max = 3;
+    const Revision applied = context_.machine.applied();
+    if (target_slot_ != 0 && applied >= target_slot_) {
+        target_slot_ = 0;
+        last_attempt_at_ = context_.now;
+        ++attempts_;
+    }
+    if (attempts_ == attempts_max ||
+        context_.now - last_attempt_at_ < context_.config.limits.compared_within_ms ||
+        !upgrade_.knows_of_an_old_program() || compared() != 0 || !context_.hears_leader()) {
+        return 0;
+    }
+    const std::uint64_t lacking = HashBook::every_slots - applied % HashBook::every_slots;
+    target_slot_ = applied + lacking;
+    // What does not fit into the window queues at the leader, and every client waits behind it.
+    return std::min<std::uint64_t>({64, context_.globals().alpha, lacking});
+}
+
+// New programs may share a bug, so their agreement is not enough while an old one is present.
+Revision StateComparison::compared() const {
+    const Revision by_majority =
+        hashes_.equal_through(context_.governing(), {context_.machine.applied()}).number;
+    return std::min(by_majority, compared_with_old_programs().value_or(by_majority));
+}
+
+// Returns the latest slot at which an older program had this member's state, or none if no such
+// member is in touch. During an upgrade, a member that has not reported yet may be one.
+std::optional<Revision> StateComparison::compared_with_old_programs() const {
+    constexpr std::uint64_t away_after_ms = 5'000;
+    const statemachine::FormatLevel newest = context_.config.newest_level;
+    if (context_.globals().level == newest) return std::nullopt;
+    std::optional<Revision> latest;
+    for (const auto& member : context_.globals().epochs.back().members) {
+        const MemberId id{member.id};
+        const paxos::Tick since = peers_.last_contact(id).value_or(context_.started_at);
+        if (upgrade_.newest_of(id) >= newest || context_.now - since > away_after_ms) continue;
+        // Only a new program is compared before its first report, and that does not count.
+        const bool has_reported = upgrade_.newest_of(id) != 0;
+        latest = std::max(latest.value_or(0), has_reported ? hashes_.equal_with(id).number : 0);
+    }
+    return latest;
+}
+
+}  // namespace gavel::core

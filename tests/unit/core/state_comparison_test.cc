@@ -1,0 +1,30 @@
+#include "core/state/state_comparison.h"
+
+#include <gmock/gmock.h>
+
+#include "tests/unit/core/core_parts.h"
+
+namespace gavel::core {
+namespace {
+
+using StateComparisonTest = CoreParts;
+
+TEST_F(StateComparisonTest, AMemberHasDivergedOnlyWhenAMajorityDisagreesWithIt) {
+    comparison.on_executed({HashBook::every_slots});
+    const proto::StateHash different{HashBook::every_slots, context.machine.hash() + 1};
+    comparison.on_report(peer2, {different});
+    EXPECT_FALSE(turn.diverged.has_value());
+    comparison.on_report(peer3, {different});
+    EXPECT_TRUE(turn.diverged.has_value());
+}
+
+TEST_F(StateComparisonTest, TheLogIsFilledOnlyInAClusterWithAnOldProgram) {
+    follow(peer2);
+    advance(limits.compared_within_ms);
+    EXPECT_EQ(comparison.tick(), 0U);
+    upgrade.on_report(peer2, statemachine::first_level, false);
+    EXPECT_EQ(comparison.tick(), context.globals().alpha);
+}
+
+}  // namespace
+}  // namespace gavel::core
