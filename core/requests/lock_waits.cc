@@ -1,0 +1,202 @@
+#include "core/requests/lock_waits.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+#include <variant>
+
+#include "statemachine/client_response.h"
+
+namespace gavel::core {
+
+using statemachine::Applied;
+using statemachine::Command;
+using statemachine::LockGranted;
+using statemachine::LockHeld;
+using statemachine::LockQueued;
+using statemachine::Outcome;
+using statemachine::Revision;
+using statemachine::SessionId;
+
+std::optional<Acquire> acquire_of(const Command& command) {
+    if (const auto* one = std::get_if<statemachine::AcquireLock>(&command)) {
+        return Acquire{one->session, &one->name, one->wait};
+    }
+    if (const auto* several = std::get_if<statemachine::AcquireLocks>(&command)) {
+        return Acquire{several->session, &several->locks.front().name, several->wait};
+    }
+    return std::nullopt;
+}
+
+LockWaits::LockWaits(const Context& context, const PeerHealth& peers, Turn& turn)
+    : context_(context),
+      peers_(peers),
+      turn_(turn),
+      admission_(context.config.limits.lock_admission) {
+    for (const auto& waiter : context.machine.waiters()) abandoned_.track(waiter);
+}
+
+LockAdmissionQueue::Lines LockWaits::on_arrival(std::uint64_t ticket, const Command& command) {
+    const auto acquire = acquire_of(command);
+    if (acquire && acquire->wait > 0) abandoned_.on_arrived(ticket, context_.now);
+    auto lines = admission_.lines_for(command, context_.machine);
+    if (lines.empty()) admission_.pass_by(ticket, command);
+    return lines;
+}
+
+void LockWaits::on_done(std::uint64_t ticket) {
+    abandoned_.on_resolved(ticket);
+    admission_.on_done(ticket);
+}
+
+void LockWaits::add(Client client, const Command& command, const Applied& applied) {
+    const statemachine::Machine& machine = context_.machine;
+    const Acquire acquire = acquire_of(command).value();
+    const auto& queued = std::get<LockQueued>(applied.outcome);
+    const std::string& lock = *acquire.lock;
+    const bool opened = queued.session != 0;
+    const SessionId session = opened ? queued.session : acquire.session;
+    Wait wait{std::move(client), queued.attempt, opened, applied.certified};
+
+    const Revision number = machine.place(lock, session);
+    if (number == 0) {
+        // This is a repeat of a wait that has already ended.
+        Outcome end = outcome_of(wait, session, lock, nullptr);
+        // A session that was granted several locks may have released one of the others since.
+        auto over = std::holds_alternative<LockGranted>(end)
+                        ? statemachine::superseding_outcome(machine, command, end)
+                        : std::nullopt;
+        if (!over) return respond(wait, std::move(end), applied.repeated);
+        return turn_.respond(wait.client.ticket, Executed{.revision = applied.revision,
+                                                          .repeated = applied.repeated,
+                                                          .outcome = *std::move(over),
+                                                          .applied = machine.applied(),
+                                                          .over = true,
+                                                          .certified = applied.certified});
+    }
+    if (machine.attempt(lock, session) != wait.attempt) {
+        // The wait now belongs to a later request, whose timeout does not apply to this one.
+        LockHeld held = held_by_others(lock);
+        held.position = machine.position(lock, session);
+        return respond(wait, std::move(held), applied.repeated);
+    }
+    abandoned_.on_request(number);
+    Place& place = places_[number];
+    place.session = session;
+    place.lock = lock;
+    place.waits.push_back(std::move(wait));
+    ++size_;
+}
+
+void LockWaits::on_applied(const Command& command, const Applied& applied) {
+    for (const auto& event : applied.waits) {
+        if (const auto* queued = std::get_if<statemachine::WaitQueued>(&event)) {
+            on_queued(queued->waiter, applied.outcome);
+        } else {
+            on_ended(std::get<statemachine::WaitEnded>(event).place, command, applied.outcome);
+        }
+    }
+}
+
+// If the session has asked again, it keeps its place, and the earlier requests get their response
+// at once. Their timeouts no longer run, so nothing would complete them later.
+void LockWaits::on_queued(const statemachine::Ptr<statemachine::Waiter>& waiter,
+                          const Outcome& outcome) {
+    abandoned_.track(waiter);
+    const auto found = places_.find(waiter->place);
+    if (found == places_.end()) return;
+    Place& place = found->second;
+    LockHeld held = held_by_others(place.lock);
+    if (const auto* queued = std::get_if<LockQueued>(&outcome)) held.position = queued->position;
+    size_ -= std::erase_if(place.waits, [&](const Wait& wait) {
+        if (wait.attempt >= waiter->attempt) return false;
+        respond(wait, held);
+        return true;
+    });
+    if (place.waits.empty()) places_.erase(found);
+}
+
+void LockWaits::on_ended(Revision place, const Command& command, const Outcome& outcome) {
+    abandoned_.forget(place);
+    const auto node = places_.extract(place);
+    if (node.empty()) return;
+    const Place& ended = node.mapped();
+    // If the session's own command ended the wait without a grant, its outcome says why.
+    SessionId actor = 0;
+    if (const auto* leave = std::get_if<statemachine::LeaveQueue>(&command)) actor = leave->session;
+    if (const auto acquire = acquire_of(command)) actor = acquire->session;
+    const auto* refusal = actor == ended.session ? std::get_if<LockHeld>(&outcome) : nullptr;
+    for (const Wait& wait : ended.waits) {
+        respond(wait, outcome_of(wait, ended.session, ended.lock, refusal));
+    }
+    size_ -= ended.waits.size();
+}
+
+Outcome LockWaits::outcome_of(const Wait& wait, SessionId session, const std::string& lock,
+                              const LockHeld* refusal) const {
+    if (const auto own = context_.machine.holder(lock, session)) {
+        return LockGranted{.token = own->token,
+                           .since = own->since,
+                           .fresh = true,
+                           .session = wait.opened_session ? session : 0};
+    }
+    if (refusal != nullptr) return *refusal;
+    // The client never knew a session that was opened for its wait. It only learns that it did not
+    // get the lock.
+    const auto found = context_.machine.session(session);
+    const bool has_ended = found == nullptr || found->dismissed != 0;
+    if (has_ended && !wait.opened_session) return statemachine::SessionNotFound{session};
+    return held_by_others(lock);
+}
+
+LockHeld LockWaits::held_by_others(const std::string& lock) const {
+    LockHeld held;
+    const auto view = context_.machine.lock(lock, {.holders = 1, .waiters = 0});
+    if (view && !view->holders.empty()) {
+        held.holder = view->holders.front()->session;
+        held.token = view->holders.front()->token;
+        held.others = view->holder_count - 1;
+    }
+    return held;
+}
+
+void LockWaits::respond(const Wait& wait, Outcome outcome, bool repeated) {
+    const Revision applied = context_.machine.applied();
+    const auto* granted = std::get_if<LockGranted>(&outcome);
+    const Revision revision = granted != nullptr ? granted->token : applied;
+    turn_.respond(wait.client.ticket, Executed{.revision = revision,
+                                               .repeated = repeated,
+                                               .outcome = std::move(outcome),
+                                               .applied = applied,
+                                               .certified = wait.certified});
+}
+
+void LockWaits::expire(const Expiry& expiry) {
+    for (auto it = places_.begin(); it != places_.end();) {
+        size_ -= std::erase_if(it->second.waits, [&](const Wait& wait) {
+            const Client& client = wait.client;
+            const bool has_gone = client.asker && client.asker->expired();
+            if (!expiry.is_past(client.deadline) && !has_gone) return false;
+            turn_.respond(client.ticket, Failure{Failure::Kind::outcome_unknown});
+            return true;
+        });
+        it = it->second.waits.empty() ? places_.erase(it) : std::next(it);
+    }
+}
+
+// Each member knows which of its own requests are open. The leader acts for a silent member.
+std::vector<statemachine::LeaveQueue> LockWaits::due_removals() {
+    if (abandoned_.empty()) return {};
+    const auto unasked = [this](const statemachine::Waiter& waiter) -> std::optional<paxos::Tick> {
+        if (waiter.member == context_.self().number) {
+            return places_.contains(waiter.place) ? std::nullopt : std::optional(context_.now);
+        }
+        const paxos::Tick heard = std::max(
+            context_.term.began_at(), peers_.last_contact({waiter.member}).value_or(paxos::Tick{}));
+        const bool is_silent = context_.now - heard > PeerHealth::overdue_ms;
+        return context_.term.is_established() && is_silent ? std::optional(heard) : std::nullopt;
+    };
+    return abandoned_.due(context_.now, unasked);
+}
+
+}  // namespace gavel::core
