@@ -1,0 +1,26 @@
+#pragma once
+
+#include "core/context.h"
+#include "core/leader/cluster_clock.h"
+#include "core/membership/format_upgrade.h"
+#include "core/membership/peer_health.h"
+#include "core/snapshot/snapshot_transfer.h"
+#include "core/state/state_comparison.h"
+#include "core/status.h"
+
+namespace gavel::core {
+
+struct StatusSources {
+    const Context& context;
+    const PeerHealth& peers;
+    const FormatUpgrade& upgrade;
+    const ClusterClock& clock;
+    const StateComparison& comparison;
+    const SnapshotTransfer& snapshots;
+};
+
+// Builds the status with its alarms. Core adds its counters, and the driver adds what it knows
+// about disks and connections.
+Status build_status(const StatusSources& from);
+
+}  // namespace gavel::core
