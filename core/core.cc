@@ -1,11 +1,16 @@
 #include "core/core.h"
 
 #include <algorithm>
+#include <chrono>
+#include <iterator>
 #include <type_traits>
+#include <variant>
 
 #include "base/exhaustive.h"
 #include "base/invariant.h"
 #include "core/membership/roster.h"
+#include "core/requests/cost.h"
+#include "core/status_builder.h"
 
 namespace gavel::core {
 namespace {
@@ -13,236 +18,423 @@ namespace {
 using paxos::MemberId;
 using paxos::Tick;
 
-paxos::Replica::Restored restored_for(const statemachine::Machine& machine,
-                                      const paxos::Durable& durable) {
-    paxos::Replica::Restored restored{
-        .durable = durable, .alpha = machine.globals().alpha, .executed = {machine.applied()}};
-    for (const auto& epoch : machine.globals().epochs) {
-        restored.epochs[{epoch.first_slot}] = to_paxos(epoch);
-    }
-    return restored;
-}
-
-paxos::Replica::Config replica_config(const Core::Config& config) {
-    return {.self = config.self,
-            .boot = config.boot,
-            .seed = config.seed,
-            .protocol = config.protocol,
-            .elections = config.elections,
-            .limits = config.paxos_limits};
-}
-
-bool asks_for_something(const proto::PeerMessage& message) {
+bool is_request(const proto::PeerMessage& message) {
     const auto asks = []<class Message>(const Message& one) {
-        using namespace proto;  // NOLINT(google-build-using-namespace)
         if constexpr (std::is_same_v<Message, paxos::Message>) {
             return std::holds_alternative<paxos::Learn>(one);
         } else {
-            return !OneOf<Message, KeepAliveAnswer, LeasesAnswer, SnapshotChunk, MemberReport,
-                          Standing>;
+            return !OneOf<Message, proto::KeepAliveAnswer, proto::LeasesAnswer,
+                          proto::SnapshotChunk, proto::MemberReport, proto::Standing>;
         }
     };
     return std::visit(asks, message);
 }
 
-// These come by the hundred. Chosen commands wait while they do, and are executed in a row.
-bool is_of_the_stream(const proto::PeerMessage& message) {
+// These messages arrive by the hundred. Chosen commands wait meanwhile, and then run in a row.
+bool is_replication_traffic(const proto::PeerMessage& message) {
     const auto* inner = std::get_if<paxos::Message>(&message);
     if (const auto* heartbeat = std::get_if<paxos::Heartbeat>(inner)) return heartbeat->round == 0;
     return std::get_if<paxos::Accept>(inner) != nullptr ||
            std::get_if<paxos::Accepted>(inner) != nullptr;
 }
 
+void add_lock_losses(const std::vector<statemachine::Event>& events, Turn& turn) {
+    for (const auto& event : events) {
+        const auto* lock = std::get_if<statemachine::LockEvent>(&event.body);
+        if (lock == nullptr) continue;
+        if (lock->is_forced()) turn.forced.push_back(event);
+        if (lock->change == statemachine::LockEvent::Change::expired) turn.lapsed.push_back(*lock);
+    }
+}
+
 }  // namespace
 
 Core::Core(Config config, statemachine::Machine machine, const paxos::Durable& durable, Tick now,
            statemachine::TimeMs wall, Replayed replayed)
-    : config_(std::move(config)),
-      machine_(std::move(machine)),
-      replica_(replica_config(config_), restored_for(machine_, durable), now),
-      now_(now),
-      started_at_(now),
-      wall_(wall),
-      clocks_(config_.self, now, wall),
-      rise_({.self = config_.self,
-             .newest = config_.newest_level,
-             .marked = config_.marked,
-             .is_fresh = config_.rises_if_new && machine_.globals().leader_start == 0 &&
-                         replayed.slots == 0 && durable.log.empty()},
-            now),
-      last_question_(config_.boot << 40),
-      durable_applied_(machine_.applied() - replayed.slots),
-      dirty_(std::move(replayed.dirty)),
-      dirty_weight_(replayed.weight),
-      hashes_(config_.self),
-      sink_(machine_.limits(), machine_.globals().alpha) {
-    // Outstanding numbers stay less than a request window apart, or a repeat could not be told.
-    config_.limits.submissions =
-        std::min(config_.limits.submissions, machine_.limits().request_window - 1);
-    for (const auto& waiter : machine_.waiters()) absences_.note(waiter);
-    for (const auto& [slot, hash] : replayed.hashes) hashes_.note_own({slot}, hash);
-    note_named_slots();
+    : context_(std::move(config), std::move(machine), durable, now, wall),
+      clock_(context_.self(), now, wall),
+      upgrade_({.self = context_.self(),
+                .newest = context_.config.newest_level,
+                .marked = context_.config.marked,
+                .is_fresh = context_.config.rises_if_new && context_.globals().leader_start == 0 &&
+                            replayed.slots == 0 && durable.log.empty()},
+               now),
+      unwritten_(std::move(replayed.dirty), replayed.cost),
+      comparison_(context_, peers_, upgrade_, turn_, replayed.hashes) {
+    context_.durable_applied -= replayed.slots;
     step(paxos::Start{});
-    // Nobody waits for a turn yet.
+    // No driver waits for a turn yet, so everything that is chosen is executed now.
     while (!chosen_.empty()) {
-        begin_executing_anew();
+        chosen_.begin_turn();
         execute_some();
     }
-    dirty_->merge_latest();
+    unwritten_.merge();
 }
 
-void Core::step(const paxos::Input& input) {
-    if (undecodable_.empty()) spend(replica_.step(input));
-}
-
-void Core::spend(paxos::Effects effects) {
-    if (!effects.records.empty()) turn_.records.reserve(Turn::usual_count);
-    std::move(effects.records.begin(), effects.records.end(), std::back_inserter(turn_.records));
-    take_messages(effects.once_durable, turn_.once_durable);
-    take_messages(effects.at_once, turn_.at_once);
-    std::move(effects.log_reads.begin(), effects.log_reads.end(),
-              std::back_inserter(turn_.log_reads));
-    if (effects.snapshot_wanted) {
-        ask_for_snapshot(sink_.want(*effects.snapshot_wanted, replica_.chosen_prefix(), now_));
-    }
-    if (effects.role) on_role(*effects.role);
-    for (auto& chosen : effects.chosen) {
-        chosen_bytes_ += chosen.value.command.size();
-        chosen_.push_back(std::move(chosen));
-    }
-    // Commands are cheaper to execute in a row, so they wait for what else the turn brings.
-    if (!effects.chosen.empty() && is_far_behind()) execute_some();
-    for (const auto& read : effects.reads) on_read_confirmed(read);
-}
-
-void Core::take_messages(std::vector<paxos::Envelope>& from, std::vector<Outgoing>& into) {
-    for (auto& envelope : from) {
-        // What is being fetched need not be learned as well.
-        if (learns_later() && std::holds_alternative<paxos::Learn>(envelope.message)) continue;
-        if (envelope.peer != config_.self) ++sent_.at(envelope.message.index());
-        into.reserve(Turn::usual_count);
-        into.emplace_back(envelope.peer, std::move(envelope.message));
-    }
-}
+// ---- The turn -----------------------------------------------------------------------------------
 
 void Core::tick(Tick now, statemachine::TimeMs wall) {
-    now_ = std::max(now_, now);
-    wall_ = wall;
-    execute_some();  // Or a command that was chosen in time might be given up as late.
-    tend_clocks();
-    step(paxos::TimePassed{now_});
-    rise_.tick(now_, machine_.globals());
+    context_.now = std::max(context_.now, now);
+    context_.wall = wall;
+    execute_some();  // Otherwise a command that was chosen in time might time out.
+    clock_.tick(context_.now, wall, context_.governing().voters, context_.globals().time);
+    step(paxos::TimePassed{context_.now});
+    upgrade_.tick(context_.now, context_.globals());
     run_leader_timers();
-    sluice_.tick(now_);
+    requests_.tick();
     expire_requests();
-    end_waits_of_the_absent();
-    resend();
-    seek_comparison();
-    report_to_others();
-    go_on_fetching();
+    for (auto& removal : waits_.due_removals()) {
+        requests_.submit_filler(std::move(removal), std::chrono::seconds(1));
+    }
+    requests_.resend();
+    lease_requests_.resend();
+    for (const MemberId successor : transfer_.retry()) transfer_to(successor);
+    const std::uint64_t fillers = comparison_.tick();
+    for (std::size_t open = requests_.pending(); open < fillers; ++open) {
+        // With a shorter timeout, new fillers would pile up on those still queued at the leader.
+        requests_.submit_filler(statemachine::PinMembers{}, std::chrono::seconds(10));
+    }
+    reports_.send_if_due();
+    snapshots_.tick();
+}
+
+void Core::expire_requests() {
+    constexpr std::uint64_t every_ms = 50;
+    if (!has_left() && context_.now - expired_requests_at_ < every_ms) return;
+    expired_requests_at_ = context_.now;
+    const Expiry expiry{.now = context_.now,
+                        .has_left = has_left(),
+                        .hears_leader = context_.hears_leader(),
+                        .lacks_majority = peers_.lacks_majority()};
+    requests_.expire(expiry);
+    waits_.expire(expiry);
+    reads_.expire(expiry);
+    lease_requests_.expire(expiry);
+    transfer_.expire(expiry);
+}
+
+template <class Message>
+void Core::route([[maybe_unused]] MemberId from, [[maybe_unused]] Message& message) {
+    if constexpr (OneOf<Message, paxos::Message>) {
+        if (std::holds_alternative<paxos::LearnAnswer>(message)) {
+            if (snapshots_.suspends_learning()) return;
+            snapshots_.on_learned();
+        }
+        step(paxos::Received{{from, std::move(message)}});
+        if (chosen_.empty()) snapshots_.fetch_if_faster();
+    } else if constexpr (OneOf<Message, proto::Forward>) {
+        proposals_.add_forwarded(from, std::move(message.entry));
+    } else if constexpr (OneOf<Message, proto::KeepAlive, proto::KeepAliveAnswer, proto::LeasesAsk,
+                               proto::LeasesAnswer>) {
+        lease_requests_.receive(from, std::move(message));
+    } else if constexpr (OneOf<Message, proto::MemberReport, proto::Standing>) {
+        reports_.receive(from, std::move(message));
+    } else if constexpr (OneOf<Message, proto::HandOverAsk>) {
+        transfer_to(transfer_.successor_for(message));
+    } else if constexpr (OneOf<Message, proto::SnapshotAsk>) {
+        turn_.snapshot_asks.insert_or_assign(from, std::move(message));
+    } else if constexpr (OneOf<Message, proto::SnapshotChunk>) {
+        snapshots_.on_chunk(from, std::move(message));
+    } else {
+        // The drivers exchange these among themselves.
+        static_assert(OneOf<Message, proto::Condition, proto::BootstrapBase>);
+    }
 }
 
 void Core::receive(MemberId from, proto::PeerMessage&& message) {
-    // A hand-over, for one, may rest on the change of members that came just before it.
-    if (!is_of_the_stream(message)) execute_some();
-    // A number that the state has not given out may be a newer member's, or anybody's.
-    const bool is_unknown = from != config_.self && from.number >= machine_.globals().next_member;
-    if (is_unknown && asks_for_something(message)) return;
-    if (from != config_.self) contact_[from] = now_;
-    std::visit([&](auto& alternative) { on(from, std::move(alternative)); }, message);
-}
-
-void Core::on(MemberId from, paxos::Message&& message) {
-    if (std::holds_alternative<paxos::LearnAnswer>(message)) {
-        if (learns_later()) return;
-        catches_up_ = true;
+    // A leadership transfer, for example, may depend on the membership change just before it.
+    if (!is_replication_traffic(message)) execute_some();
+    if (from != context_.self()) {
+        // An ID that the state has not assigned may belong to a newer member, or to a stranger.
+        if (from.number >= context_.globals().next_member && is_request(message)) return;
+        peers_.record_contact(from);
     }
-    step(paxos::Received{{from, std::move(message)}});
-    fetch_rather_than_learn();
-}
-
-void Core::peer_died(MemberId peer) {
-    unready_.insert(peer);
-    step(paxos::PeerDied{peer});
-}
-
-void Core::send(MemberId to, proto::PeerMessage message) {
-    turn_.at_once.emplace_back(to, std::move(message));
+    std::visit([this, from](auto& alternative) { this->route(from, alternative); }, message);
 }
 
 std::optional<EarlyPart> Core::hand_on() {
-    // One command is executed sooner than a commit notice is sent.
-    const bool is_worth_it = !turn_.records.empty() || !queue_.empty() || chosen_.size() > 1;
+    // A single command is executed faster than a commit notice is sent.
+    const bool is_worth_it = !turn_.records.empty() || !proposals_.empty() || chosen_.size() > 1;
     if (chosen_.empty() || !is_worth_it) return std::nullopt;
-    pump();
-    step(paxos::Flush{});
+    propose_queued();
     // The driver has to learn of these before anything leaves.
-    if (turn_.diverged || !undecodable_.empty() || !turn_.roles.empty()) return std::nullopt;
+    if (turn_.diverged || !chosen_.undecodable().empty() || !turn_.roles.empty()) {
+        return std::nullopt;
+    }
     return EarlyPart{std::exchange(turn_.records, {}), std::exchange(turn_.once_durable, {}),
                      std::exchange(turn_.at_once, {})};
 }
 
 Turn Core::end_turn() {
     execute_some();
-    let_heavy_ones_go();
-    pump();
-    step(paxos::Flush{});
-    // A round of reads that waited for room in the window has begun: commands go on.
-    if (!queue_.empty() && replica_.can_propose() && !held_back_since_) {
-        pump();
-        step(paxos::Flush{});
+    requests_.admit_queued();
+    propose_queued();
+    // A round of reads that waited for space in the window has begun, so commands may continue.
+    if (!proposals_.empty() && replica().can_propose() && !context_.health.held_back_since) {
+        propose_queued();
     }
-    execute_some();  // Votes that came early may have been counted just now.
-    dirty_->merge_latest();
-    serve_ready_reads();
-    answer_hand_overs();
-    tell_need_of_snapshot();
-    tell_once_caught_up();
-    hand_out_a_snapshot();
-    turn_.retired = is_dismissed(config_.self.number);
-    turn_.undecodable = undecodable_;
+    execute_some();  // Votes that arrived early may have been counted just now.
+    unwritten_.merge();
+    lease_requests_.serve_confirmed();
+    reads_.serve_ready();
+    transfer_.respond_to_completed();
+    // A fetch may end within a tick, and the member is silent while it installs the snapshot.
+    if (snapshots_.update_need()) {
+        reports_.make_due();
+        reports_.send_if_due();
+    }
+    // From the last report, a member with a shorter log may infer that this one needs a snapshot.
+    if (snapshots_.take_caught_up()) reports_.make_due();
+    snapshots_.deliver();
+    turn_.retired = is_dismissed(context_.self().number);
+    turn_.undecodable = chosen_.undecodable();
     turn_.has_more = !chosen_.empty();
-    begin_executing_anew();
+    chosen_.begin_turn();
     return std::exchange(turn_, {});
 }
 
-// ---- State on its way to the disk ---------------------------------------------------------------
+// ---- The replica --------------------------------------------------------------------------------
 
-StateBatch Core::take_state_batch() {
-    dirty_->merge_latest();
-    StateBatch batch{.globals = machine_.globals(), .bytes = dirty_->bytes()};
-    batch.rows = dirty_->take();
-    dirty_weight_ = 0;
-    return batch;
+void Core::step(const paxos::Input& input) {
+    if (!chosen_.undecodable().empty()) return;
+    paxos::Effects effects = context_.replica.step(input);
+    if (!effects.records.empty()) turn_.records.reserve(Turn::usual_count);
+    std::move(effects.records.begin(), effects.records.end(), std::back_inserter(turn_.records));
+    take_messages(effects.once_durable, turn_.once_durable);
+    take_messages(effects.at_once, turn_.at_once);
+    std::move(effects.log_reads.begin(), effects.log_reads.end(),
+              std::back_inserter(turn_.log_reads));
+    if (effects.snapshot_wanted) snapshots_.fetch_from(*effects.snapshot_wanted);
+    if (effects.role) on_role(*effects.role);
+    for (auto& chosen : effects.chosen) chosen_.push(std::move(chosen));
+    // Commands are cheaper to execute in a row, so they normally wait for the end of the turn.
+    if (!effects.chosen.empty() && chosen_.is_far_behind()) execute_some();
+    for (const auto& confirmed : effects.reads) {
+        if (!lease_requests_.on_confirmed(confirmed)) reads_.on_confirmed(confirmed);
+    }
 }
 
-StateBatch Core::take_whole_state() {
-    StateBatch batch = take_state_batch();
-    batch.is_whole = true;
-    batch.rows = {};
-    for (auto& row : machine_.unsorted_rows()) batch.rows.push_back(std::move(row));
-    return batch;
+void Core::take_messages(std::vector<paxos::Envelope>& from, std::vector<Outgoing>& into) {
+    for (auto& envelope : from) {
+        const bool is_learn = std::holds_alternative<paxos::Learn>(envelope.message);
+        if (is_learn && snapshots_.suspends_learning()) continue;
+        if (envelope.peer != context_.self()) ++sent_.at(envelope.message.index());
+        into.reserve(Turn::usual_count);
+        into.emplace_back(envelope.peer, std::move(envelope.message));
+    }
+}
+
+// ---- Execution ----------------------------------------------------------------------------------
+
+void Core::execute_some() {
+    if (std::exchange(is_executing_, true)) return;
+    while (chosen_.has_due()) {
+        const auto entry = chosen_.decode_first();
+        if (!chosen_.undecodable().empty()) {
+            // Going on would make this state diverge. Later commands are decoded only to name them.
+            chosen_.pop();
+            continue;
+        }
+        const std::uint64_t cost = entry ? cost_of(entry->command, machine(), entry->caller) : 0;
+        if (entry && chosen_.postpone_first(cost)) break;
+        const paxos::Chosen next = chosen_.pop();
+        if (entry) {
+            apply(next.slot, *entry, cost);
+        } else {
+            context_.machine.apply_noop(next.slot.number);
+        }
+        comparison_.on_executed(next.slot);
+
+        paxos::Executed executed{next.slot, {}};
+        const auto& globals = context_.globals();
+        if (globals.epochs.back().first_slot == next.slot.number + globals.alpha) {
+            executed.left = to_paxos(globals.epochs.back());
+        }
+        step(executed);
+    }
+    is_executing_ = false;
+}
+
+void Core::apply(paxos::Slot slot, const statemachine::Entry& entry, std::uint64_t cost) {
+    if (context_.term.is_established()) timers_.before_apply(entry.command);
+    proposals_.on_executed(entry.request);
+    auto applied = context_.machine.apply(slot.number, entry);
+    if (std::holds_alternative<statemachine::LeaderStart>(entry.command)) {
+        on_leader_start(entry.request);
+    }
+    if (context_.term.is_established()) {
+        add_lock_losses(applied.events, turn_);
+        timers_.on_applied(entry.command, applied);
+    }
+    waits_.on_applied(entry.command, applied);
+    requests_.on_applied(entry, applied, cost);
+    const std::uint64_t with_rows = cost + changed_row_cost * applied.changed.size();
+    chosen_.charge(with_rows);
+    unwritten_.add(std::move(applied.changed), with_rows, turn_);
+}
+
+// ---- Leading ------------------------------------------------------------------------------------
+
+void Core::on_role(const paxos::RoleReport& role) {
+    turn_.roles.push_back(role);
+    if (role.role != paxos::Role::leader) {
+        context_.term.end();
+        timers_.stop();
+        lease_requests_.on_term_ended();
+        proposals_.clear();
+    } else if (!context_.term.start()) {
+        context_.term.begin(role.ballot, context_.now);
+        invariant(replica().can_propose(), "a new leader stands at a free slot");
+        propose_start();
+    }
+    if (role.leader) {
+        requests_.on_new_leader();
+        lease_requests_.on_new_leader();
+        reads_.on_new_leader();
+    }
+}
+
+// The expiries that earlier leaders proposed have no effect after this command.
+void Core::propose_start() {
+    context_.term.on_start_proposed();
+    step(paxos::Propose{proposals_.leader_start()});
+}
+
+void Core::on_leader_start(const statemachine::RequestId& request) {
+    LeaderTerm& term = context_.term;
+    if (term.start() == request) {
+        if (!context_.leads()) return;
+        // Everything that earlier leaders proposed has been executed, too.
+        term.establish(context_.globals().time, context_.now);
+        timers_.start();
+        duties_.finalise_upgrade();
+    } else if (term.is_established()) {
+        term.supersede();
+        timers_.stop();
+        lease_requests_.on_term_ended();
+    }
+}
+
+// Proposes what fits into the window, and lets the replica send what it has collected.
+void Core::propose_queued() {
+    if (context_.term.needs_new_start() && replica().can_propose()) propose_start();
+    if (!context_.health.held_back_since && !proposals_.empty()) {
+        // A state that one member has no space for would stop that member.
+        const bool spares_room = peers_.any_spares_room();
+        while (auto value = proposals_.take_next(spares_room)) {
+            step(paxos::Propose{*std::move(value)});
+        }
+    }
+    step(paxos::Flush{});
+}
+
+void Core::run_leader_timers() {
+    const LeaderTerm& term = context_.term;
+    // The state ignores the readings of a smaller ballot, which it takes for a deposed leader's.
+    // But the leader of a new set of voters may not have heard of the last ballot of the old set.
+    const std::uint64_t logged_ballot = context_.globals().reading.ballot;
+    if (term.is_established() && logged_ballot > term.start()->number) {
+        step(paxos::Outbid{paxos::Ballot::from_number(logged_ballot)});
+    }
+    if (!term.is_established()) return;
+    duties_.tick();
+    timers_.tick();
+}
+
+void Core::transfer_to(std::optional<MemberId> successor) {
+    if (successor) step(paxos::Transfer{*successor});
+}
+
+// ---- Input from the driver ----------------------------------------------------------------------
+
+void Core::connected(MemberId peer) {
+    // This precedes any vote or heartbeat, so a member that relies on those has counted this clock.
+    reports_.send_standing(peer);
+    step(paxos::PeerMet{peer});
+    peers_.set_ready(peer, true);
+    if (peer == replica().leader()) requests_.on_leader_reconnected();
+}
+
+void Core::peer_died(MemberId peer) {
+    peers_.set_ready(peer, false);
+    step(paxos::PeerDied{peer});
+}
+
+void Core::begin_shutdown() {
+    context_.health.shutting_down = true;
+    transfer_to(transfer_.on_shutdown());
+}
+
+void Core::hold_back(bool held) {
+    std::optional<Tick>& since = context_.health.held_back_since;
+    if (!held) {
+        since.reset();
+    } else if (!since) {
+        since = context_.now;
+    } else if (context_.now - *since > held_back_ms_max) {
+        leave_leading();
+    }
+}
+
+void Core::on_overload(bool overloaded) {
+    context_.health.overloaded = overloaded;
+    if (overloaded) leave_leading();
+}
+
+void Core::on_volume(VolumeState state) {
+    if (std::exchange(context_.health.volume, state) != state) report_soon();
+    // A successor would wait for this member's promise.
+    if (state == VolumeState::unwritable && !others_can_go_on(VolumeState::short_of_room)) return;
+    if (state != VolumeState::roomy) leave_leading();
+}
+
+void Core::shed_key_history(std::uint64_t bytes) {
+    if (context_.term.is_established()) {
+        duties_.shed_key_history(bytes);
+    } else if (context_.health.spares_room && requests_.pending() == 0 && context_.hears_leader()) {
+        requests_.submit_filler(statemachine::PinMembers{}, std::chrono::seconds(1));
+    }
+}
+
+void Core::on_state_durable(statemachine::Revision applied) {
+    const bool owed = owes_a_commit();
+    context_.durable_applied = applied;
+    if (owed && !owes_a_commit()) report_soon();
+}
+
+void Core::on_marked(statemachine::FormatLevel level) {
+    if (level <= upgrade_.marked_by(context_.self())) return;
+    upgrade_.on_marked(context_.self(), level);
+    report_soon();
+}
+
+// ---- Views --------------------------------------------------------------------------------------
+
+Status Core::status() const {
+    Status result = build_status({context_, peers_, upgrade_, clock_, comparison_, snapshots_});
+    result.waiting = waits_.size();
+    result.proposals = proposals_.proposed();
+    result.reads = reads_.served();
+    for (std::size_t kind = 0; kind < sent_.size(); ++kind) {
+        result.messages_sent.emplace_back(paxos::message_names.at(kind), sent_.at(kind));
+    }
+    return result;
 }
 
 void Core::check_invariants() const {
-    replica_.check_invariants();
-    machine_.check_invariants();
-    invariant(machine_.applied() == replica_.membership().executed().number,
+    const Limits& limits = context_.config.limits;
+    replica().check_invariants();
+    machine().check_invariants();
+    proposals_.check_invariants();
+    lease_requests_.check_invariants();
+    transfer_.check_invariants();
+    invariant(machine().applied() == replica().membership().executed().number,
               "replica and state machine agree on what is executed");
-    invariant(pending_.size() <= config_.limits.submissions, "submissions are bounded");
-    invariant(replica_.reads_waiting() <= config_.limits.reads + config_.limits.keep_alives +
-                                              config_.limits.lease_questions,
-              "reads are bounded");
-    invariant(queue_.size() <= config_.limits.queued_commands + config_.limits.pace.commands,
-              "queued commands are bounded");
-    invariant(taken_.empty() || replica_.role() == paxos::Role::leader,
-              "who does not lead has taken nothing");
-    invariant(leases_asks_.size() <= config_.limits.lease_questions &&
-                  leases_asked_.size() <= config_.limits.lease_questions,
-              "questions about leases are bounded");
-    invariant(hand_overs_.size() <= config_.limits.hand_overs, "wishes to hand over are bounded");
-    invariant(wait_count_ <= config_.limits.waits + config_.limits.submissions,
-              "waits are bounded");
+    invariant(requests_.pending() <= limits.submissions, "submissions are bounded");
+    invariant(
+        replica().reads_waiting() <= limits.reads + limits.keep_alives + limits.lease_questions,
+        "reads are bounded");
+    invariant(waits_.size() <= limits.waits + limits.submissions, "waits are bounded");
 }
 
 }  // namespace gavel::core

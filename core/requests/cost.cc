@@ -98,8 +98,8 @@ struct CostEstimator {
     std::uint64_t access_state_copy() const {
         const AccessState& access_state = *state.access();
         return name_cost / 4 *
-               (access_state.policies.size() + 2 * access_state.identities.size() + access_state.tokens.size() +
-                access_state.certificates.size());
+               (access_state.policies.size() + 2 * access_state.identities.size() +
+                access_state.tokens.size() + access_state.certificates.size());
     }
 
     std::uint64_t below(const std::string& key) const { return tree(key + '/'); }

@@ -14,7 +14,7 @@
 
 namespace gavel::core {
 
-// Lets the waits for crowded locks go a few at a time, as the Sluice does with other heavy
+// Lets the waits for crowded locks go a few at a time, as the AdmissionQueue does with other heavy
 // commands. Their order decides who gets a lock, so a command stands in a line of each lock that it
 // names, and goes when it is the first of them all. The lines take turns.
 class LockAdmissionQueue {
@@ -42,7 +42,7 @@ public:
     // state shows a burst only when all of it has passed.
     void pass_by(std::uint64_t ticket, const statemachine::Command& command);
 
-    // These four are as those of the Sluice. A release is never refused.
+    // These four are as those of the AdmissionQueue. A release is never refused.
     AdmissionQueue::Refused hold(Lines lines, std::uint64_t cost, AdmissionQueue::Held held);
     std::optional<AdmissionQueue::Held> admit_next(paxos::Tick now);
     void on_done(std::uint64_t ticket);
