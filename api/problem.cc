@@ -226,9 +226,9 @@ std::string why_not(const statemachine::NotHolder& outcome) {
 Problem refused(const statemachine::MembersRefused& outcome) {
     static_assert(fields_of<statemachine::MembersRefused> == 2);
     if (outcome.reason == statemachine::MembersRefused::Reason::no_such_member) {
-        return {Code::member_not_found, core::explain(outcome)};
+        return {Code::member_not_found, core::refusal_text(outcome)};
     }
-    return {Code::members_refused, core::explain(outcome),
+    return {Code::members_refused, core::refusal_text(outcome),
             ",\"reason\":\"" + std::string(core::reason_code(outcome.reason)) + '"'};
 }
 
@@ -540,7 +540,7 @@ Problem to_problem(const statemachine::Outcome& outcome) {
                    [](const EpochMismatch& no) {
                        static_assert(fields_of<EpochMismatch> == 1);
                        return Problem{Code::epoch_mismatch,
-                                      core::explain(no),
+                                      core::refusal_text(no),
                                       ",\"epoch\":" + std::to_string(no.present)};
                    },
                    [](const MembersRefused& no) { return refused(no); },
