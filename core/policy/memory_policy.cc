@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace gavel::daemon {
+namespace gavel::core {
 namespace {
 
 // What tables and indexes take beyond the bytes of a row, as measured with small rows.
@@ -132,4 +132,4 @@ std::uint64_t MemoryPolicy::state_share() const {
 // Each open value has several copies: in the log's batch and in the queue of each member.
 std::uint64_t MemoryPolicy::for_open_values() const { return smallest_ / 32; }
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

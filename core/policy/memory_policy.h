@@ -7,9 +7,21 @@
 #include <vector>
 
 #include "alarms/alarm.h"
-#include "daemon/node/memory_limits.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
+
+// One bound on the memory of a process.
+struct MemoryLimit {
+    enum class Source : std::uint8_t { machine, cgroup, data_rlimit, address_space_rlimit };
+
+    Source source{};
+    std::uint64_t bytes{};
+    // What the kernel cannot reclaim, of all processes under this limit. It excludes the page cache
+    // and mapped files.
+    std::uint64_t used{};
+
+    bool operator==(const MemoryLimit&) const = default;
+};
 
 // What the memory of a state is estimated from.
 struct StateCounts {
@@ -84,4 +96,4 @@ private:
     std::uint64_t content_peak_ = 0;  // The most bytes of keys and key history since then.
 };
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

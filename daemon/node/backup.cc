@@ -14,7 +14,7 @@
 #include "base/hex.h"
 #include "daemon/startup/bootstrap.h"
 #include "proto/codec.h"
-#include "proto/row_order.h"
+#include "proto/legacy/resent_row_filter.h"
 #include "statemachine/rows/row_hash.h"
 
 namespace gavel::daemon {
@@ -145,7 +145,7 @@ private:
             auto row = proto::decode_row(table, *value);
             RowKey at{table, std::string(*key)};
             if (!row) return false;
-            if (!had_.adds(at)) continue;
+            if (!had_.accept(at)) continue;
             last_ = table;
             if (table == Table::schemas || table == Table::quotas) has_rules_ = true;
             rows_hash_ += statemachine::row_hash(at, *row);
@@ -174,7 +174,7 @@ private:
     std::optional<Machine> machine_{};
     std::optional<std::uint64_t> hash_{};
     bool loaded_ = false;
-    proto::RowsHad had_{};
+    proto::ResentRowFilter had_{};
     Table last_{};
     bool has_rules_ = false;
     bool without_rules_ = false;

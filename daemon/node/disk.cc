@@ -30,6 +30,13 @@ std::size_t bytes_of(const paxos::Record& record) {
     return bytes;
 }
 
+core::DiskBudget::Space to_budget(const persistence::Space& space) {
+    return {.log = {space.log.file_bytes, space.log.free_bytes, space.log.volume_bytes},
+            .state = {space.state.file_bytes, space.state.free_bytes, space.state.volume_bytes},
+            .is_one_volume = space.is_one_volume,
+            .lost_a_file = space.lost_a_file};
+}
+
 class StateSnapshot final : public core::SnapshotReader {
 public:
     explicit StateSnapshot(std::unique_ptr<persistence::StateReader> reader)
@@ -62,7 +69,7 @@ Disk::Disk(persistence::LogStore log, persistence::StateStore state,
       state_(std::move(state)),
       post_(std::move(post)),
       volume_(log_.folder()),
-      room_{.space = volume_.look(state_.look()),
+      room_{.space = to_budget(volume_.look(state_.look())),
             .log_map_bytes = log_.map_bytes(),
             .state_map_bytes = state_.map_bytes(),
             .state_bytes = state_.bytes_used(),
@@ -82,7 +89,7 @@ void Disk::look_at_volume(std::uint64_t unwritten_bytes) {
         },
         [this, space] {
             looking_ = false;
-            room_.space = *space;
+            room_.space = to_budget(*space);
             log_.set_room(room_.for_log());
         });
 }
@@ -146,7 +153,7 @@ bool Disk::stalls() const {
     if (!log_busy_ && !keeping_ && notes_.is_idle()) return false;
     const auto long_ago = std::chrono::steady_clock::now() - stall_time;
     return (log_busy_ && log_began_at_ <= long_ago) || (keeping_ && keeper_moved_at_ <= long_ago) ||
-           notes_.is_at_a_job_since(long_ago);
+           notes_.is_busy_since(long_ago);
 }
 
 void Disk::cut(paxos::Slot through) {

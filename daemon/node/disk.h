@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "core/core.h"
+#include "core/policy/disk_budget.h"
 #include "core/snapshot/snapshot_source.h"
 #include "daemon/node/job_queue.h"
 #include "daemon/node/leisure.h"
 #include "daemon/node/right_of_way.h"
-#include "core/policy/disk_budget.h"
 #include "daemon/node/writer.h"
 #include "persistence/log/log_store.h"
 #include "persistence/state/state_store.h"
@@ -33,7 +33,7 @@ namespace gavel::daemon {
 // Every call and callback is on the core thread, but for the writers' own jobs.
 class Disk {
 public:
-    using Post = JobLine::Post;
+    using Post = JobQueue::Post;
 
     Disk(persistence::LogStore log, persistence::StateStore state,
          statemachine::Revision durable_applied, Post post);
@@ -55,7 +55,7 @@ public:
     bool log_is_nearly_full() const { return log_.is_nearly_full(waiting_bytes_); }
 
     // As of the last look at the volume, which runs aside.
-    const Room& room() const { return room_; }
+    const core::DiskBudget& room() const { return room_; }
     void look_at_volume(std::uint64_t unwritten_bytes);
     RightOfWay& right_of_way() { return right_of_way_; }
     Leisure& leisure() { return leisure_; }
@@ -160,7 +160,7 @@ private:
     RightOfWay right_of_way_;  // Of the core, before the writer of the state.
     Leisure leisure_;
     persistence::Volume volume_;
-    Room room_;
+    core::DiskBudget room_;
     bool looking_ = false;
     Batch collecting_;
     std::size_t waiting_bytes_ = 0;  // Of what collects and what is being synced.
@@ -193,9 +193,9 @@ private:
     Writer log_writer_{"gaveld-log"};
     Writer log_keeper_{"gaveld-keeper"};
     Writer state_writer_{"gaveld-state", Writer::Priority::low};
-    JobLine aside_{"gaveld-reader", post_};
-    JobLine lookout_{"gaveld-volume", post_};
-    JobLine notes_{"gaveld-notes", post_};
+    JobQueue aside_{"gaveld-reader", post_};
+    JobQueue lookout_{"gaveld-volume", post_};
+    JobQueue notes_{"gaveld-notes", post_};
 };
 
 }  // namespace gavel::daemon

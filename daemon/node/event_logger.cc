@@ -11,10 +11,10 @@ namespace {
 
 using statemachine::Member;
 
-// A use that trembles around its bound is one alarm.
+// An alarm that flaps around its threshold is logged once.
 constexpr std::chrono::seconds alarm_lingers{5};
-// A host that dies may have held thousands, and their lines would crowd all others out.
-constexpr std::uint64_t lapses_a_second = 20;
+// A failed host may have held thousands of locks, whose lines would crowd out all others.
+constexpr std::uint64_t expiries_logged_per_second = 20;
 
 const Member* find_in_epoch(const statemachine::Epoch& epoch, statemachine::MemberNumber id) {
     const auto found = std::ranges::find(epoch.members, id, &Member::id);
@@ -40,51 +40,101 @@ bool is_same_alarm(const Alarm& one, const Alarm& other) {
            std::ranges::equal(one.values, other.values, is_same_value);
 }
 
-}  // namespace
-
-void Diary::note(const core::Status& status, Time now) {
-    note_majority(status, now);
-    note_alarms(status, now);
-    close_second_of_lapses(now);
+const char* logged_name(paxos::Role role) {
+    switch (role) {
+        case paxos::Role::leader:
+            return "leader";
+        case paxos::Role::candidate:
+            return "candidate";
+        case paxos::Role::follower:
+            break;
+    }
+    return "follower";
 }
 
-void Diary::note_majority(const core::Status& status, Time now) {
-    // A newcomer does not know yet who votes.
+const char* logged_name(core::Turn::Named::Fate fate) {
+    switch (fate) {
+        case core::Turn::Named::Fate::awaited:
+            return "not executed yet";
+        case core::Turn::Named::Fate::skipped:
+            return "skipped: its command cannot be decoded";
+        case core::Turn::Named::Fate::executed:
+            return "not skipped: its command can be decoded and was executed";
+        case core::Turn::Named::Fate::empty:
+            return "nothing to skip: the slot has no command";
+        case core::Turn::Named::Fate::behind:
+            break;
+    }
+    return "nothing to skip: the state on disk is already past this slot";
+}
+
+}  // namespace
+
+void EventLogger::log_status(const core::Status& status, Time now) {
+    log_quorum(status, now);
+    log_alarms(status, now);
+    log_omitted_expiries(now);
+}
+
+void EventLogger::log_turn(const core::Turn& turn) {
+    for (const auto& role : turn.roles) {
+        write_(log::role, {{"role", logged_name(role.role)},
+                           {"leader", role.leader.number},
+                           {"ballot", role.ballot.number()}});
+    }
+    for (const auto& [slot, fate] : turn.named) {
+        write_(log::slot_skipped, {{"slot", slot.number}, {"fate", logged_name(fate)}});
+    }
+    for (const auto& event : turn.forced) {
+        const auto& lock = std::get<statemachine::LockEvent>(event.body);
+        const bool broken = lock.change == statemachine::LockEvent::Change::broken;
+        write_(broken ? log::lock_broken : log::lock_delay_ended,
+               {{"lock", lock.lock},
+                {"session", api::session_id(lock.session)},
+                {"token", lock.token},
+                {"revision", event.revision},
+                {"author", lock.author},
+                {"reason", lock.comment}});
+    }
+}
+
+void EventLogger::log_quorum(const core::Status& status, Time now) {
+    // A joining member does not know yet who votes.
     const bool lacks_it = status.lacks_majority && !status.lacks_state;
-    // One that wakes from a pause has yet to read what the others have sent.
-    if (std::exchange(lacked_majority_, lacks_it) && lacks_it && !majority_lost_at_) {
-        majority_lost_at_ = now;
+    // It takes two observations, because a member that resumes has yet to read its messages.
+    if (std::exchange(lacked_quorum_, lacks_it) && lacks_it && !quorum_lost_at_) {
+        quorum_lost_at_ = now;
         write_(log::quorum_lost, {{"silent", silent_voters(status)}});
     }
-    if (status.leader_id == 0 || status.lacks_majority || !majority_lost_at_) return;
-    const auto lasted = std::chrono::ceil<std::chrono::milliseconds>(now - *majority_lost_at_);
-    majority_lost_at_.reset();
+    if (status.leader_id == 0 || status.lacks_majority || !quorum_lost_at_) return;
+    const auto lasted = std::chrono::ceil<std::chrono::milliseconds>(now - *quorum_lost_at_);
+    quorum_lost_at_.reset();
     write_(log::quorum_restored, {{"after", api::format_duration(lasted)}});
 }
 
-void Diary::note_members(const statemachine::Epoch& newest) {
+void EventLogger::log_members(const statemachine::Epoch& newest) {
     if (members_ && members_->number == newest.number) return;
     const auto before = std::exchange(members_, newest);
     if (!before) return;
-    const auto tell = [&](const Member& member, const log::Event& event) {
+    const auto log_change = [&](const Member& member, const log::Event& event) {
         write_(event, {{"member", member.id},
                        {"name", member.name},
                        {"epoch", newest.number},
                        {"from_slot", newest.first_slot}});
     };
     for (const Member& member : before->members) {
-        if (find_in_epoch(newest, member.id) == nullptr) tell(member, log::member_removed);
+        if (find_in_epoch(newest, member.id) == nullptr) log_change(member, log::member_removed);
     }
     for (const Member& member : newest.members) {
         const Member* was = find_in_epoch(*before, member.id);
         const bool votes = member.role == statemachine::Role::voter;
         const bool voted = was != nullptr && was->role == statemachine::Role::voter;
-        if (was == nullptr) tell(member, log::member_added);
-        if (votes != voted) tell(member, votes ? log::member_promoted : log::member_demoted);
+        if (was == nullptr) log_change(member, log::member_added);
+        if (votes != voted) log_change(member, votes ? log::member_promoted : log::member_demoted);
     }
 }
 
-void Diary::note_alarms(const core::Status& status, Time now) {
+void EventLogger::log_alarms(const core::Status& status, Time now) {
     for (const Alarm& alarm : status.alarms) {
         const auto seen = std::ranges::find_if(
             alarms_, [&alarm](const SeenAlarm& each) { return is_same_alarm(each.alarm, alarm); });
@@ -102,20 +152,20 @@ void Diary::note_alarms(const core::Status& status, Time now) {
     });
 }
 
-void Diary::note_lapse(const statemachine::LockEvent& lock, Time now) {
-    close_second_of_lapses(now);
-    if (lapses_ == 0) lapses_since_ = now;
-    if (++lapses_ > lapses_a_second) return;
+void EventLogger::log_expiry(const statemachine::LockEvent& lock, Time now) {
+    log_omitted_expiries(now);
+    if (expiries_ == 0) expiries_since_ = now;
+    if (++expiries_ > expiries_logged_per_second) return;
     write_(
         log::lock_expired,
         {{"lock", lock.lock}, {"session", api::session_id(lock.session)}, {"token", lock.token}});
 }
 
-void Diary::close_second_of_lapses(Time now) {
-    if (now - lapses_since_ < std::chrono::seconds(1)) return;
-    if (lapses_ > lapses_a_second)
-        write_(log::locks_expired, {{"locks", lapses_ - lapses_a_second}});
-    lapses_ = 0;
+void EventLogger::log_omitted_expiries(Time now) {
+    if (now - expiries_since_ < std::chrono::seconds(1)) return;
+    if (expiries_ > expiries_logged_per_second)
+        write_(log::locks_expired, {{"locks", expiries_ - expiries_logged_per_second}});
+    expiries_ = 0;
 }
 
 }  // namespace gavel::daemon

@@ -2,12 +2,12 @@
 
 namespace gavel::daemon {
 
-void JobLine::run(std::function<void()> job, std::function<void()> done) {
+void JobQueue::run(std::function<void()> job, std::function<void()> done) {
     waiting_.push_back({std::move(job), std::move(done)});
     start_next();
 }
 
-void JobLine::start_next() {
+void JobQueue::start_next() {
     if (is_busy_ || waiting_.empty()) return;
     is_busy_ = true;
     began_at_ = std::chrono::steady_clock::now();

@@ -9,19 +9,19 @@
 
 namespace gavel::daemon {
 
-// Jobs that wait for one thread, in order. Owned by the core thread.
-class JobLine {
+// Runs jobs in order on one thread of its own. Owned by Disk and used only on the core thread.
+class JobQueue {
 public:
-    using Post = std::function<void(std::function<void()>)>;  // To the core thread.
+    using Post = std::function<void(std::function<void()>)>;  // Posts to the core thread.
 
-    JobLine(const char* thread_name, Post post) : post_(std::move(post)), thread_(thread_name) {}
+    JobQueue(const char* thread_name, Post post) : post_(std::move(post)), thread_(thread_name) {}
 
-    // `done` follows on the core thread. Whoever waits for it before the next job keeps the line
-    // short.
+    // `done` is called on the core thread. The queue has no limit, so a caller waits for that
+    // before it adds its next job.
     void run(std::function<void()> job, std::function<void()> done);
 
     bool is_idle() const { return !is_busy_ && waiting_.empty(); }
-    bool is_at_a_job_since(std::chrono::steady_clock::time_point time) const {
+    bool is_busy_since(std::chrono::steady_clock::time_point time) const {
         return is_busy_ && began_at_ <= time;
     }
 
@@ -37,7 +37,7 @@ private:
     std::deque<Waiting> waiting_;
     bool is_busy_ = false;
     std::chrono::steady_clock::time_point began_at_{};
-    Writer thread_;  // Last, so that it ends before what its job touches.
+    Writer thread_;  // It is last, so that it ends before anything that its job uses.
 };
 
 }  // namespace gavel::daemon

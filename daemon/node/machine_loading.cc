@@ -6,8 +6,8 @@ namespace gavel::daemon {
 
 std::optional<persistence::StorageError> load_machine(const persistence::StateStore& state,
                                                       statemachine::Machine& machine) {
-    const auto globals = state.load_ready(
-        [&machine](statemachine::ReadyRows rows) { machine.load_ready(std::move(rows)); });
+    const auto globals = state.load_prepared(
+        [&machine](statemachine::PreparedRows rows) { machine.load_prepared(std::move(rows)); });
     if (!globals) return globals.error();
     if (!*globals || machine.finish_load(**globals)) return std::nullopt;
     return persistence::StorageError{

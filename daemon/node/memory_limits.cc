@@ -12,6 +12,7 @@
 namespace gavel::daemon {
 namespace {
 
+using core::MemoryLimit;
 using MemoryLimits = std::vector<MemoryLimit>;
 
 constexpr std::uint64_t proc_kib = 1'024;

@@ -6,22 +6,25 @@
 #include <utility>
 #include <vector>
 
+#include "daemon/node/memory_limits.h"
+
 namespace gavel::daemon {
 namespace {
 
-void restrict_huge_pages(const MemoryPolicy& policy) {
+void restrict_huge_pages(const core::MemoryPolicy& policy) {
     if (!policy.affords_huge_pages()) ::prctl(PR_SET_THP_DISABLE, 1UL, 0UL, 0UL, 0UL);
 }
 
 }  // namespace
 
 void MemoryMonitor::prepare_process() {
-    MemoryPolicy policy;
+    core::MemoryPolicy policy;
     policy.observe(read_memory_limits("/"));
     restrict_huge_pages(policy);
 }
 
-MemoryMonitor::MemoryMonitor(RunAside run_aside) : run_aside_(std::move(run_aside)) {
+MemoryMonitor::MemoryMonitor(core::MemoryPolicy& policy, RunAside run_aside)
+    : policy_(policy), run_aside_(std::move(run_aside)) {
     policy_.observe(read_memory_limits("/"));
 }
 
@@ -30,7 +33,7 @@ void MemoryMonitor::tick(Time now) {
     if (is_sampling_ || now - sampled_at_ < interval) return;
     is_sampling_ = true;
     sampled_at_ = now;
-    const auto limits = std::make_shared<std::vector<MemoryLimit>>();
+    const auto limits = std::make_shared<std::vector<core::MemoryLimit>>();
     run_aside_([limits, mapped = mapped_at_start_] { *limits = read_memory_limits("/", mapped); },
                [this, limits] {
                    is_sampling_ = false;

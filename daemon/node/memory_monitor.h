@@ -8,8 +8,9 @@
 
 namespace gavel::daemon {
 
-// Keeps a MemoryPolicy up to date: limits can change while a member runs. Owned by the node and
-// used only on the core thread. Reading a cgroup's statistics can be slow, so it runs elsewhere.
+// Keeps a MemoryPolicy up to date, because limits can change while a member runs. Owned by
+// DiskMonitor and used only on the core thread. Reading a cgroup's statistics can be slow, so that
+// runs on another thread.
 class MemoryMonitor {
 public:
     using Time = std::chrono::steady_clock::time_point;
@@ -21,18 +22,16 @@ public:
     static void prepare_process();
 
     // Takes the first sample at once.
-    explicit MemoryMonitor(RunAside run_aside);
+    MemoryMonitor(core::MemoryPolicy& policy, RunAside run_aside);
 
     void tick(Time now);
-    void observe_state(const StateCounts& state) { policy_.observe_state(state); }
-    const MemoryPolicy& policy() const { return policy_; }
 
 private:
+    core::MemoryPolicy& policy_;
     RunAside run_aside_;
     // A start maps the state's LMDB file, which a running member may close. The next start needs
     // that address space again.
     std::uint64_t mapped_at_start_ = read_mapped_bytes("/");
-    MemoryPolicy policy_;
     Time sampled_at_{};
     bool is_sampling_ = false;
 };

@@ -1,159 +1,264 @@
-// Node: its doors and its loop.
-
 #include "daemon/node/node.h"
 
 #include <algorithm>
+#include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <future>
 #include <iterator>
+#include <optional>
+#include <string>
+#include <thread>
+#include <tuple>
 #include <utility>
 
 #include "api/access_alarms.h"
-#include "api/numbers.h"
-#include "base/hash.h"
+#include "base/thread_name.h"
 #include "core/membership/roster.h"
+#include "core/policy/lifecycle.h"
 #include "daemon/logging/log.h"
+#include "daemon/node/access_setup.h"
+#include "daemon/node/bootstrap_agreement.h"
+#include "daemon/node/checkpointer.h"
+#include "daemon/node/clients.h"
 #include "daemon/node/clock.h"
-#include "daemon/node/node_impl.h"
+#include "daemon/node/disk.h"
+#include "daemon/node/disk_monitor.h"
+#include "daemon/node/event_logger.h"
+#include "daemon/node/fatal_exit.h"
+#include "daemon/node/local_member.h"
+#include "daemon/node/memory_monitor.h"
+#include "daemon/node/peer_network.h"
+#include "daemon/node/published_state.h"
+#include "daemon/node/request_dispatcher.h"
+#include "daemon/node/snapshot_server.h"
+#include "daemon/startup/bootstrap.h"
+#include "proto/codec.h"
 
 namespace gavel::daemon {
-namespace {
 
-constexpr std::chrono::milliseconds alive_interval{250};
+// The loop of the core thread. It runs ticks and turns, and takes the member through its life
+// cycle. Everything else belongs to the parts that it composes.
+class Node::Impl {
+public:
+    Impl(Options options, persistence::LogStore log, persistence::StateStore state,
+         RecoveredState recovered);
 
-const char* logged_name(paxos::Role role) {
-    switch (role) {
-        case paxos::Role::leader:
-            return "leader";
-        case paxos::Role::candidate:
-            return "candidate";
-        case paxos::Role::follower:
-            break;
+    // These are called on the thread of the node's owner.
+    Result<std::uint16_t, ConfigError> listen() {
+        return network_.transport().listen(options_.peer_listen);
     }
-    return "follower";
+    void start();
+    void hand_over(std::chrono::milliseconds patience);
+    void stop();
+
+    // These may be called from any thread.
+    const PublishedState& published() const { return published_; }
+    bool is_initial_member() const { return member_.is_initial_member(); }
+    // Runs the call on the core thread, together with whatever else has arrived meanwhile.
+    void enter(Clients::Call call) { clients_.enter(std::move(call)); }
+
+    // These are for such calls.
+    RequestDispatcher& requests() { return requests_; }
+    void subscribe(std::weak_ptr<Clients::Sink> sink) { clients_.subscribe(std::move(sink)); }
+    void backup(statemachine::Revision least, std::chrono::milliseconds timeout,
+                std::function<void(core::BackupResult)> done);
+    core::Status status() const;
+    void announce_stop();
+
+private:
+    using Clock = std::chrono::steady_clock;
+    static constexpr std::chrono::milliseconds tick_interval{10};
+    static constexpr std::chrono::milliseconds report_interval{250};
+
+    Clients::Callbacks client_callbacks();
+    PeerNetwork::Callbacks network_callbacks();
+    SnapshotServer::Callbacks snapshot_callbacks();
+    BootstrapAgreement::Callbacks bootstrap_callbacks();
+
+    void tick();
+    void check_disk();
+    void advance_time();
+    void report_status();
+    void schedule_turn();
+    void turn();
+    void publish_state(const core::Turn& turn);
+    void send_and_write(core::Turn& turn);
+
+    void begin();
+    void on_peer_connected();
+    void start_core();
+    void install(statemachine::Machine snapshot);
+    void on_installed(Disk::Fresh fresh);
+    void retire(const std::string& reason);
+    void wait_until_followed(const std::shared_ptr<std::promise<void>>& done,
+                             Clock::time_point deadline);
+    void finish();
+    void end_loop();
+    void once_disk_is_idle(std::function<void()> then);
+
+    // A part refers only to those above it, except through callbacks. The threads of `disk_` run
+    // until it is destroyed: they post to `io_`, and an installation reads `member_`.
+    Options options_;
+    core::Lifecycle lifecycle_{monotonic_now()};
+    LocalMember member_;
+    PublishedState published_;
+    boost::asio::io_context io_{1};
+    boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{
+        io_.get_executor()};
+    Clients clients_{client_callbacks()};
+    Disk disk_;
+    DiskMonitor monitor_{member_, lifecycle_, disk_};
+    RequestDispatcher requests_{member_, lifecycle_, monitor_, clients_};
+    AccessSetup access_{options_, member_, requests_, clients_, published_};
+    PeerNetwork network_{io_, options_, member_, lifecycle_, disk_, monitor_, network_callbacks()};
+    BootstrapAgreement bootstrap_{options_, member_, lifecycle_, disk_, bootstrap_callbacks()};
+    SnapshotServer snapshots_{member_.identity(), disk_, clients_, snapshot_callbacks()};
+    Checkpointer checkpointer_{options_.log_retain, member_, lifecycle_, disk_, monitor_,
+                               snapshots_};
+    EventLogger events_;
+
+    boost::asio::steady_timer timer_{io_};
+    bool turn_scheduled_ = false;
+    Clock::time_point time_advanced_at_{};
+    Clock::time_point reported_at_{};
+    std::uint64_t snapshots_installed_ = 0;
+    std::thread thread_;
+};
+
+// ---- Construction -------------------------------------------------------------------------------
+
+Node::Impl::Impl(Options options, persistence::LogStore log, persistence::StateStore state,
+                 RecoveredState recovered)
+    : options_(std::move(options)),
+      member_(options_, log, std::move(recovered)),
+      disk_(std::move(log), std::move(state), member_.globals().applied - member_.replayed().slots,
+            [this](std::function<void()> job) { boost::asio::post(io_, std::move(job)); }) {
+    disk_.released = std::bind_front(&PeerNetwork::send_durable, &network_);
+    disk_.committed = [this](std::chrono::milliseconds took) {
+        if (core::Core* running = member_.core())
+            running->on_log_commit(static_cast<std::uint64_t>(took.count()));
+    };
+    options_.client_address =
+        without_wildcard(options_.client_address, network_.own_address(), options_.host_name);
+    published_.applied.set(member_.globals().applied);
+    published_.level.set(member_.globals().level);
+    if (published_.set_history_id(member_.identity().cluster_id, member_.globals()) &&
+        member_.replayed().disk_lacks_founding) {
+        checkpointer_.request_commit();
+    }
+    access_.publish();
 }
 
-const char* logged_name(core::Turn::Named::Fate fate) {
-    switch (fate) {
-        case core::Turn::Named::Fate::awaited:
-            return "not executed yet";
-        case core::Turn::Named::Fate::skipped:
-            return "skipped: its command cannot be decoded";
-        case core::Turn::Named::Fate::executed:
-            return "not skipped: its command can be decoded and was executed";
-        case core::Turn::Named::Fate::empty:
-            return "nothing to skip: the slot has no command";
-        case core::Turn::Named::Fate::behind:
-            break;
-    }
-    return "nothing to skip: the state on disk is already past this slot";
+Clients::Callbacks Node::Impl::client_callbacks() {
+    const auto post = [this](Clients::Call call) {
+        boost::asio::post(io_, [this, call = std::move(call)] {
+            // After the process was paused, requests may be read before the next tick. Their
+            // timeouts must begin now, or they would expire with that tick.
+            const bool is_late = Clock::now() - time_advanced_at_ > 10 * tick_interval;
+            if (is_late && member_.core() != nullptr && !lifecycle_.is_stopping()) advance_time();
+            call();
+        });
+    };
+    return {.post = post, .on_entered = [this] { schedule_turn(); }};
 }
 
-}  // namespace
+PeerNetwork::Callbacks Node::Impl::network_callbacks() {
+    return {.on_input = [this] { schedule_turn(); },
+            .on_connected = [this] { on_peer_connected(); },
+            .on_bootstrap_base = std::bind_front(&BootstrapAgreement::on_base, &bootstrap_),
+            .on_report = std::bind_front(&BootstrapAgreement::on_report, &bootstrap_),
+            .on_removed = [this](const std::string& reason) { retire(reason); }};
+}
 
-// ---- The loop -----------------------------------------------------------------------------------
+SnapshotServer::Callbacks Node::Impl::snapshot_callbacks() {
+    const auto send = [this](paxos::MemberId to, proto::SnapshotChunk chunk) {
+        return network_.send_now(to, std::move(chunk));
+    };
+    const auto rejection = [this]() -> std::optional<core::Failure> {
+        if (member_.core() != nullptr && !lifecycle_.is_leaving()) return std::nullopt;
+        return requests_.rejection();
+    };
+    return {.send = send, .rejection = rejection};
+}
+
+BootstrapAgreement::Callbacks Node::Impl::bootstrap_callbacks() {
+    const auto on_agreed = [this] {
+        start_core();
+        schedule_turn();
+    };
+    return {.send = std::bind_front(&PeerNetwork::send_now, &network_), .on_agreed = on_agreed};
+}
+
+// ---- Ticks and turns ----------------------------------------------------------------------------
 
 void Node::Impl::tick() {
-    if (stopping_) return;
-    watch_volume();
-    memory_.tick(Clock::now());
-    haste_.tick();
-    guests_.tick(Clock::now());
-    go_on_founding();
-    lobby_.call_up(!is_beginning() && !awaits_first_rise());
-    if (core_) {
-        tell_time();
-        // What it proposes itself has to be recorded, too, and the others' votes may suffice.
-        core_->on_overload(disk_.is_overloaded());
+    if (lifecycle_.is_stopping()) return;
+    check_disk();
+    network_.begin_tick();
+    bootstrap_.advance();
+    requests_.release_queued();
+    if (member_.core() != nullptr) {
+        advance_time();
+        // A leader has to record its own proposals, too, although the others' votes may suffice.
+        member_.core()->on_overload(disk_.is_overloaded());
         turn();
     }
-    if (core_) {
-        tend_mark();
-        tend_first_access();
-        // Of a crowded log only what the durable state holds can go.
-        hand_state_over(disk_.log().is_crowded() || core_->owes_a_commit() || needs_state_size());
-        disk_.tidy_state();  // Last: marks and commits have the writer first.
-        core_->on_state_durable(disk_.durable_applied());
-        core_->on_log_cut(disk_.log().oldest());
-        disk_.cut(core_->cut_point(options_.log_retain, source_.fetched()));
+    if (member_.core() != nullptr) {  // The turn may have begun an installation.
+        checkpointer_.mark_level();
+        access_.tick();
     }
-    disk_.leisure().grant(core_ && writer_may_rest());
-    source_.tick(monotonic_now());
-    serve_backups();
-    note_others();
-    tend_addresses();
-    if (Clock::now() - alive_at_ >= alive_interval) {
-        alive_at_ = Clock::now();
-        const core::Status own = status();
-        if (options_.alive) options_.alive(own);
-        conditions_.observe(own, alive_at_);
-        tell_condition(own);
-        tell_diary(own);
-    }
+    checkpointer_.tick();
+    snapshots_.tick();
+    network_.end_tick();
+    if (Clock::now() - reported_at_ >= report_interval) report_status();
     timer_.expires_after(tick_interval);
     timer_.async_wait([this](const boost::system::error_code& error) {
         if (!error) tick();
     });
 }
 
-void Node::Impl::tell_diary(core::Status own) {
-    if (!core_ || leaving_) return;
-    // watch_volume() logs this one at once, with its figures.
-    if (const auto alarm = alarm_of(volume_)) std::erase(own.alarms, *alarm);
+void Node::Impl::check_disk() {
+    const core::DiskTransition transition = monitor_.tick();
+    if (transition.fell_behind) {
+        clients_.fail_but_stale_reads(core::Failure::Kind::overloaded);
+        clients_.cut_watchers();
+    }
+    // A snapshot that is opened on a full disk holds no space, but it blocks a merge in place.
+    if (transition.became_full() || disk_.state().bars_snapshots()) snapshots_.abort_all();
+}
+
+void Node::Impl::advance_time() {
+    const paxos::Tick now = monotonic_now();
+    member_.core()->tick(now, wall_now());
+    time_advanced_at_ = Clock::now();
+    published_.set_time(member_.core()->time(), now);
+}
+
+void Node::Impl::report_status() {
+    reported_at_ = Clock::now();
+    core::Status own = status();
+    if (options_.alive) options_.alive(own);
+    network_.observe(own);
+    network_.send_condition(own);
+
+    if (member_.core() == nullptr || lifecycle_.is_leaving()) return;
+    // The disk monitor logs this alarm at once, with its figures.
+    if (const auto alarm = core::alarm_of(monitor_.policy().state()))
+        std::erase(own.alarms, *alarm);
     if (options_.audit_alarms)
         std::ranges::move(options_.audit_alarms(), std::back_inserter(own.alarms));
-    std::ranges::move(api::access_alarms(access(), own, !options_.peer_tls.allows_plain),
-                      std::back_inserter(own.alarms));
-    diary_.note(own, Clock::now());
+    std::ranges::move(
+        api::access_alarms(published_.access.get(), own, !options_.peer_tls.allows_plain),
+        std::back_inserter(own.alarms));
+    events_.log_status(own, Clock::now());
 }
 
-void Node::Impl::tell_time() {
-    const paxos::Tick now = monotonic_now();
-    core_->tick(now, wall_now());
-    told_time_at_ = Clock::now();
-    time_at_zero_.store(core_->time() - static_cast<statemachine::DurationMs>(now - paxos::Tick{}),
-                        std::memory_order_relaxed);
-}
-
-statemachine::TimeMs Node::Impl::time() const {
-    return time_at_zero_.load(std::memory_order_relaxed) +
-           static_cast<statemachine::DurationMs>(monotonic_now() - paxos::Tick{});
-}
-
-statemachine::FormatLevel Node::Impl::wanted_level() const {
-    return std::max(core_ ? core_->mark_wanted() : disk_.marked(), disk_.state_marked_at_first());
-}
-
-void Node::Impl::tend_mark() {
-    const auto wanted = wanted_level();
-    // Marks and commits share one writer. A mark goes first, but one that finds no room must leave
-    // it to the commits that make room.
-    if (wanted > disk_.marked() && Clock::now() >= mark_at_ && disk_.state_is_idle() &&
-        !cannot_write()) {
-        mark_at_ = Clock::now() + std::chrono::seconds(1);
-        disk_.mark(wanted);
-    }
-    core_->on_marked(disk_.marked());
-}
-
-void Node::Impl::follow_level() {
-    if (level() == globals().level) return;
-    level_.store(globals().level, std::memory_order_relaxed);
-    peers_->set_level(globals().level);
-    log::write(log::format_level_raised, {{"format_level", globals().level}});
-}
-
-// When the process was stopped, what a client asked meanwhile may be taken in before the next tick.
-// His time begins now, not before the pause, or it would be over with that tick.
-void Node::Impl::tell_time_after_a_pause() {
-    const bool late = Clock::now() - told_time_at_ > 10 * tick_interval;
-    if (core_ && !stopping_ && late) tell_time();
-}
-
-// A turn ends when everything that is ready has been taken in: proposals share a commit, reads
-// share a round, messages share a frame.
+// A turn ends when all ready input has been read. Proposals then share a commit, reads share a
+// round, and messages share a frame.
 void Node::Impl::schedule_turn() {
-    if (turn_scheduled_) return;
-    turn_scheduled_ = true;
+    if (std::exchange(turn_scheduled_, true)) return;
     boost::asio::post(io_, [this] {
         turn_scheduled_ = false;
         turn();
@@ -161,318 +266,315 @@ void Node::Impl::schedule_turn() {
 }
 
 void Node::Impl::turn() {
-    if (!core_) return;
-    tell_room();
-    if (auto early = core_->hand_on()) {
-        send(early->at_once);
-        peers_->flush();
+    if (member_.core() == nullptr) return;
+    core::Core& running = *member_.core();
+    monitor_.policy().steer(running, monitor_.observe());
+    if (auto early = running.hand_on()) {
+        network_.send(early->at_once);
+        network_.transport().flush();
         disk_.append(std::move(early->records), std::move(early->once_durable));
     }
-    core::Turn turn = core_->end_turn();
-    disk_.right_of_way().claim(turn.long_command_follows);
-    if (turn.diverged) end_diverged(*turn.diverged);
-    if (!turn.undecodable.empty()) end_undecodable(turn.undecodable);
+    core::Turn turn = running.end_turn();
+    checkpointer_.yield_to_core(turn.long_command_follows);
+    if (turn.diverged) exit_diverged(disk_.log(), *turn.diverged);
+    if (!turn.undecodable.empty())
+        exit_undecodable(turn.undecodable, member_.undecodable(), options_.skipped_slots);
     if (turn.retired) retire("a quorum of the remaining members has all of its data");
-    follow_level();
-    follow_members();
-    applied_.store(core_->machine().applied(), std::memory_order_relaxed);
-    leader_.store(core_->leader().number, std::memory_order_relaxed);
-    note_history();
-    if (turn.schemas_changed) note_schemas(core_->machine());
-    note_access(core_->machine());
+    publish_state(turn);
 
-    if (!turn.roles.empty()) core_->report_soon();
-    for (const auto& role : turn.roles) {
-        peers_->on_leader(role.ballot);
-        log::write(log::role, {{"role", logged_name(role.role)},
-                               {"leader", role.leader.number},
-                               {"ballot", role.ballot.number()}});
-    }
-    for (const auto& [slot, fate] : turn.named) {
-        log::write(log::slot_skipped, {{"slot", slot.number}, {"fate", logged_name(fate)}});
-    }
-    for (const auto& event : turn.forced) {
-        const auto& lock = std::get<statemachine::LockEvent>(event.body);
-        const bool broken = lock.change == statemachine::LockEvent::Change::broken;
-        log::write(broken ? log::lock_broken : log::lock_delay_ended,
-                   {{"lock", lock.lock},
-                    {"session", api::session_id(lock.session)},
-                    {"token", lock.token},
-                    {"revision", event.revision},
-                    {"author", lock.author},
-                    {"reason", lock.comment}});
-    }
-    if (!lacks_state()) diary_.note_members(globals().epochs.back());
-    for (const auto& lock : turn.lapsed) diary_.note_lapse(lock, Clock::now());
-    // The others have the longer way to an answer: what they wait for leaves first.
-    send(turn.at_once);
-    for (const auto& wanted : turn.log_reads) {
-        auto answer = disk_.read(wanted);
-        // Of what the durable state holds, either the log or a snapshot can tell.
-        if (answer.values.empty()) state_wanted_ = std::max(state_wanted_, wanted.from.number);
-        peers_->send(wanted.to, paxos::Message(std::move(answer)));
-    }
-    if (turn.has_more) peers_->await_all();
-    peers_->flush();
-    disk_.append(std::move(turn.records), std::move(turn.once_durable));
+    if (!turn.roles.empty()) running.report_soon();
+    for (const auto& role : turn.roles) network_.transport().on_leader(role.ballot);
+    events_.log_turn(turn);
+    if (!member_.lacks_state()) events_.log_members(member_.globals().epochs.back());
+    for (const auto& lock : turn.lapsed) events_.log_expiry(lock, Clock::now());
+
+    send_and_write(turn);
     clients_.publish(std::move(turn.changes));
-    if (!clients_.deliver(std::move(turn.answers), core_->machine(), tick_interval) ||
+    if (!clients_.deliver(std::move(turn.answers), running.machine(), tick_interval) ||
         turn.has_more) {
         schedule_turn();
     }
-    if (core_->has_left() && !std::exchange(has_left_, true)) clients_.cut_watchers();
-    for (const auto& [from, ask] : turn.snapshot_asks) {
-        source_.on_ask(from, ask, monotonic_now());
+    if (running.has_left() && lifecycle_.execute_last_slot()) clients_.cut_watchers();
+    for (const auto& [from, ask] : turn.snapshot_asks) snapshots_.on_ask(from, ask);
+
+    if (turn.snapshot && lifecycle_.is_leaving()) {
+        // What the clients wait for is in the snapshot, and will not be executed here.
+        clients_.fail(core::Failure::Kind::shutting_down);
+    } else if (turn.snapshot && network_.admission().may_install(*turn.snapshot)) {
+        return install(std::move(*turn.snapshot));
     }
-    // What they wait for is in the snapshot, and will not be executed here.
-    if (turn.snapshot && leaving_) clients_.fail(core::Failure::Kind::shutting_down);
-    if (turn.snapshot && !leaving_ && may_take(*turn.snapshot)) {
-        return begin_anew_from(std::move(*turn.snapshot));
+    checkpointer_.commit_if_much_is_unwritten();
+}
+
+// This precedes the changes and the responses of the turn, as core::Gateway promises.
+void Node::Impl::publish_state(const core::Turn& turn) {
+    const statemachine::Globals& globals = member_.globals();
+    if (published_.level.get() != globals.level) {
+        published_.level.set(globals.level);
+        network_.transport().set_level(globals.level);
+        log::write(log::format_level_raised, {{"format_level", globals.level}});
     }
-    if (core_->dirty_bytes() >= disk_.room().for_a_commit() / 2 ||
-        core_->dirty_weight() >= memory_.policy().for_unwritten() / 2) {
-        hand_state_over(true);
+    network_.follow_members();
+    published_.applied.set(globals.applied);
+    published_.leader.set(member_.core()->leader().number);
+    // The commit lets the directory show which bootstrap it belongs to.
+    if (published_.set_history_id(member_.identity().cluster_id, globals))
+        checkpointer_.request_commit();
+    if (turn.schemas_changed) published_.set_schemas(member_.machine().schemas());
+    access_.publish();
+}
+
+// The messages leave before the records, because the peers have the longer way to a response.
+void Node::Impl::send_and_write(core::Turn& turn) {
+    Peers& peers = network_.transport();
+    network_.send(turn.at_once);
+    for (const auto& wanted : turn.log_reads) {
+        auto answer = disk_.read(wanted);
+        // Once the state on disk has the slot, either the log or a snapshot can provide it.
+        if (answer.values.empty()) checkpointer_.request_commit_through(wanted.from.number);
+        peers.send(wanted.to, paxos::Message(std::move(answer)));
     }
+    if (turn.has_more) peers.await_all();
+    peers.flush();
+    disk_.append(std::move(turn.records), std::move(turn.once_durable));
 }
 
-void Node::Impl::note_schemas(const statemachine::Machine& machine) {
-    auto all = machine.schemas();
-    using All = const std::vector<statemachine::Ptr<statemachine::Schema>>;
-    core::Gateway::Schemas fresh = all.empty() ? nullptr : std::make_shared<All>(std::move(all));
-    const std::lock_guard lock(schemas_mutex_);
-    schemas_.swap(fresh);  // The old ones are freed outside the lock.
+void Node::Impl::backup(statemachine::Revision least, std::chrono::milliseconds timeout,
+                        std::function<void(core::BackupResult)> done) {
+    if (member_.core() == nullptr || member_.lacks_state()) return done(requests_.rejection());
+    const core::DiskState state = monitor_.policy().state();
+    const bool is_full = state == core::DiskState::full || state == core::DiskState::full_for_state;
+    checkpointer_.request_commit();
+    snapshots_.request_backup(least, is_full ? 0 : member_.globals().applied, timeout,
+                              std::move(done));
 }
 
-core::Gateway::Schemas Node::Impl::schemas() const {
-    const std::lock_guard lock(schemas_mutex_);
-    return schemas_;
-}
-
-// It is the same for ever once it is there.
-void Node::Impl::note_history() {
-    const auto founded_at = globals().founded_at;
-    if (founded_at == 0 || history_id() != 0) return;
-    state_wanted_ = globals().applied;  // So the directory tells of which founding it is.
-    const auto hash = hash64(identity_.cluster_id, static_cast<std::uint64_t>(founded_at));
-    history_id_.store(static_cast<core::HistoryId>(hash >> 32U) | 1U, std::memory_order_relaxed);
-}
-
-void Node::Impl::release(std::vector<core::Outgoing> messages) {
-    if (!core_) return;  // They were of a core that has ended.
-    for (auto& outgoing : messages) {
-        if (outgoing.to.number == identity_.member) {
-            haste_.on_message(outgoing.to, outgoing.message);
-            core_->receive(outgoing.to, std::move(outgoing.message));
-            schedule_turn();
-        } else {
-            peers_->send(outgoing.to, outgoing.message);
-        }
-    }
-    peers_->flush();
-}
-
-void Node::Impl::hand_state_over(bool now) {
-    if (!disk_.state_is_idle()) return;
-    const bool mends = disk_.state().wants_all_rows(growth_to_commit());
-    if (core_->machine().applied() == disk_.durable_applied() && !mends) return;
-    const StateRhythm::Unwritten unwritten{.from = disk_.durable_applied(),
-                                           .to = globals().applied,
-                                           .rows = core_->dirty_rows(),
-                                           .weight = core_->dirty_weight(),
-                                           .room_is_tight = room_is_tight()};
-    const bool is_wanted = now || mends || state_wanted_ > unwritten.from;
-    if (!rhythm_.is_due(unwritten, Clock::now()) && !is_wanted) return;
-    rhythm_.on_written(Clock::now());
-    bound_snapshots();
-    growth_committing_ = growth_to_commit();
-    weight_committing_ = unwritten.weight;
-    // Only a writer that has fallen behind is worth the pause in which all rows are collected.
-    const bool spares_a_merge = unwritten.weight >= StateRhythm::weight_max &&
-                                volume_ == VolumeIs::roomy &&
-                                disk_.state().prefers_all_rows(unwritten.rows, growth_committing_);
-    const bool is_whole = mends || spares_a_merge;
-    disk_.commit_state(is_whole ? core_->take_whole_state() : core_->take_state_batch());
-}
-
-// Not in LMDB: no commit can be made during the whole move to files.
-bool Node::Impl::writer_may_rest() {
-    if (!disk_.state().is_in_files() || disk_.state().damage()) return false;
-    const bool is_awaited =
-        state_wanted_ > disk_.durable_applied() || wanted_level() > disk_.marked() || leaving_;
-    const bool needs_room = room_is_tight() || disk_.log().is_crowded() || lacks_room() ||
-                            core_->dirty_bytes() >= disk_.room().for_a_commit() / 4 ||
-                            core_->dirty_weight() >= memory_.policy().for_unwritten() / 4 ||
-                            needs_state_size();
-    return rhythm_.allows_rests({.applied = globals().applied,
-                                 .weight = unwritten_weight(),
-                                 .is_a_commit = disk_.state_bytes_coming() > 0,
-                                 .is_owed = core_->owes_a_commit(),
-                                 .is_urgent = is_awaited || needs_room || holds_a_snapshot()},
-                                Clock::now());
-}
-
-// ---- The doors, on the core thread --------------------------------------------------------------
-
-void Node::Impl::submit(core::Submission&& submission,
-                        std::function<void(core::SubmitResult)> done) {
-    if (holds_requests(submission.timeout)) {
-        const auto timeout = submission.timeout;
-        return lobby_.hold(timeout, [this, submission = std::move(submission),
-                                     done = std::move(done)](auto left) mutable {
-            if (!left) return done(core::Failure{unavailable()});
-            submission.timeout = *left;
-            submit(std::move(submission), std::move(done));
-        });
-    }
-    if (!core_ || cannot_write() || is_left_behind()) return done(core::Failure{unavailable()});
-    const std::uint64_t ticket = clients_.await(std::move(done));
-    core_->submit(ticket, std::move(submission));
-}
-
-void Node::Impl::read(const core::ReadOptions& options, core::Query query) {
-    // Only a read that is content with any state is served from one that is empty or stands still.
-    const bool takes_any =
-        options.stale && options.min_revision <= globals().applied && !options.watches;
-    if (takes_any && lacks_state()) return query(nullptr, core::Failure{unavailable()});
-    if (holds_requests(options.timeout) && !takes_any) {
-        return lobby_.hold(options.timeout,
-                           [this, later = options, query = std::move(query)](auto left) mutable {
-                               if (!left) return query(nullptr, core::Failure{unavailable()});
-                               later.timeout = *left;
-                               read(later, std::move(query));
-                           });
-    }
-    if (!core_ || (options.stale && lacks_state()) || (is_left_behind() && !takes_any))
-        return query(nullptr, core::Failure{unavailable()});
-    core_->read(clients_.await_read(options, std::move(query), takes_any), options);
-}
-
-void Node::Impl::keep_alive(statemachine::SessionId session, statemachine::Caller caller,
-                            std::chrono::milliseconds timeout,
-                            std::function<void(core::KeepAliveResult)> done) {
-    if (!core_) return done(core::Failure{unavailable()});
-    const std::uint64_t ticket = clients_.await(std::move(done));
-    core_->keep_alive(ticket, session, static_cast<std::uint64_t>(timeout.count()),
-                      std::move(caller));
-}
-
-void Node::Impl::leases(std::vector<statemachine::SessionId> sessions,
-                        std::chrono::milliseconds patience,
-                        std::function<void(core::Leases)> done) {
-    if (!core_) return done({});
-    const std::uint64_t ticket = clients_.await(std::move(done));
-    core_->leases(ticket, std::move(sessions), static_cast<std::uint64_t>(patience.count()));
-}
-
-void Node::Impl::hand_over(core::HandOverWish wish, std::chrono::milliseconds timeout,
-                           std::function<void(core::HandOverResult)> done) {
-    if (!core_) return done(core::Failure{unavailable()});
-    const std::uint64_t ticket = clients_.await(std::move(done));
-    core_->hand_over(ticket, wish, static_cast<std::uint64_t>(timeout.count()));
-}
-
-void Node::Impl::begin_rise() {
-    if (core_) core_->begin_rise();
-}
-
-core::Failure::Kind Node::Impl::unavailable() const {
-    if (leaving_) return core::Failure::Kind::shutting_down;
-    return cannot_write() || is_left_behind() ? core::Failure::Kind::overloaded
-                                              : core::Failure::Kind::no_leader;
-}
-
-// A founding or an installation that takes longer than a moment sends clients on at once.
-// A request that has the time waits for a new cluster's rise: a change of members would prevent it.
-bool Node::Impl::holds_requests(std::chrono::milliseconds timeout) const {
-    const bool has_time = timeout > std::chrono::milliseconds(2 * core::FormatUpgrade::awaited_ms);
-    if (has_time && awaits_first_rise()) return true;
-    return is_beginning() && (core_ || Clock::now() - began_at_ < std::chrono::seconds(1));
-}
-
-std::string Node::Impl::why_beginning() const {
-    if (installing_) return "installing a snapshot";
-    if (core_) return "waiting for its first snapshot";
-    return founding_ ? "waiting for all initial members to agree on the first revision"
-                     : "waiting to connect to all initial members";
-}
-
+// The order decides which of several reasons against readiness is shown.
 core::Status Node::Impl::status() const {
-    core::Status status;
-    if (core_) {
-        status = core_->status();
-        if (is_beginning() && std::exchange(status.ready, false)) {
-            status.not_ready_reason = why_beginning();
-        } else if (awaits_first_rise() && std::exchange(status.ready, false)) {
-            status.not_ready_reason = "waiting for the new cluster to reach its format level";
-        }
-    } else {
-        status.member_id = identity_.member;
-        status.role = "follower";
-        status.alpha = identity_.alpha;
-        status.version = options_.version;
-        status.boot = boot_;
-        status.not_ready_reason = leaving_ ? "shutting down" : why_beginning();
-        if (installing_) status.alarms.push_back(make_alarm(AlarmCode::snapshot_installing));
-        status.is_founding = !installing_ && !leaving_ && identity_.contacts.empty();
-        status.epochs = machine_->globals().epochs;
-        status.format_level = globals().level;
-        for (const auto& member : status.epochs.back().members) {
-            status.members.push_back(
-                {.member = member, .needs_snapshot = installing_ && member.id == identity_.member});
-        }
-    }
-    status.name = identity_.name;
-    status.cluster_id = identity_.cluster_id;
-    status.initial_cluster = identity_.initial_cluster;
-    status.durable_applied = disk_.durable_applied();
-    status.log_bytes = disk_.log().bytes_used();
-    status.log_bytes_max = disk_.log().map_bytes();
-    status.log_oldest = disk_.log().oldest().number;
-    status.state_bytes = disk_.state_bytes();
-    status.state_bytes_max = disk_.state().map_bytes();
-    status.marked = disk_.marked();
-    status.wanted_level = wanted_level();
-    status.is_stopping = leaving_;
-    status.lacks_state = lacks_state();
-    // Whoever said farewell has heard more than this member.
-    const auto* removal = core::find_removed(globals(), identity_.member);
-    if (retired_ && removal != nullptr)
+    core::Status status = member_.status();
+    lifecycle_.add_startup_to(status, requests_.startup_wait(), member_.is_initial_member());
+    network_.add_to(status);
+    monitor_.add_to(status);
+    access_.add_to(status);
+    lifecycle_.add_shutdown_to(status);
+    snapshots_.add_to(status);
+    status.snapshots_installed = snapshots_installed_;
+    status.wanted_level = checkpointer_.wanted_level();
+    // The peer that reported the retirement has seen more than this member.
+    const auto* removal = core::find_removed(member_.globals(), member_.id());
+    if (lifecycle_.is_retired() && removal != nullptr)
         status.settled = std::max(status.settled, removal->first_slot - 1);
-    status.removed = globals().removed;
-    status.next_member = globals().next_member;
-    status.claimable_from = globals().claimable_from;
-    for (core::MemberView& view : status.members) {
-        view.is_connected =
-            view.member.id == identity_.member || peers_->connected({view.member.id});
-        view.has_dialled = peers_->has_dialled({view.member.id});
-        // It cannot have come any further than it said.
-        if (!view.is_connected && view.applied)
-            view.lag = status.applied - std::min(status.applied, *view.applied);
-    }
-    add_addresses_to(status);
-    add_room_to(status);
-    add_access_to(status);
-    if (is_draining_ && std::exchange(status.ready, false))
-        status.not_ready_reason = "shutting down soon";
-    conditions_.add_to(status, Clock::now());
-    status.messages_dropped = peers_->dropped() + messages_refused_;
-    status.commits = disk_.commits();
-    status.snapshots_sent = source_.snapshots_sent();
-    status.snapshot_bytes_sent = source_.bytes_sent();
-    status.snapshots_installed = installed_;
-    status.snapshots_refused = refused_ + (core_ ? core_->snapshot_sink().reached().refused : 0);
-    status.snapshot_bytes_received = received_bytes_ + (core_ ? core_->snapshot_sink().bytes() : 0);
     return status;
 }
 
-// ---- The doors, from any thread -----------------------------------------------------------------
+// ---- Start and installation ---------------------------------------------------------------------
+
+void Node::Impl::start() {
+    network_.start();
+    if (network_.admission().may_vote()) {
+        begin();
+    } else {
+        log::write(log::bootstrap_waiting);
+    }
+    tick();
+    thread_ = std::thread([this] {
+        set_thread_name("gaveld-core");
+        io_.run();
+    });
+}
+
+void Node::Impl::on_peer_connected() {
+    if (lifecycle_.phase() != core::Lifecycle::Phase::connecting || lifecycle_.is_leaving() ||
+        !network_.admission().may_vote()) {
+        return;
+    }
+    log::write(log::bootstrap_connected);
+    begin();
+    schedule_turn();
+}
+
+void Node::Impl::begin() {
+    if (member_.needs_bootstrap()) return bootstrap_.begin();
+    start_core();
+}
+
+void Node::Impl::start_core() {
+    lifecycle_.start_core();
+    disk_.allow_waiting(true);  // An initial member has written on this thread until now.
+    published_.set_schemas(member_.machine().schemas());
+    access_.publish();
+    member_.start_core(disk_);
+    monitor_.policy().on_core_started(monitor_.observe());
+    network_.admission().introduce_peers();
+}
+
+// This acts as if the process ended here and started again from that state. A crash before the
+// state is durable leaves the old one. The others see a new boot, so nothing that they sent to the
+// old Core reaches the new one.
+void Node::Impl::install(statemachine::Machine snapshot) {
+    const statemachine::Revision applied = member_.globals().applied;
+    log::write(log::snapshot_installing, {{"slot", snapshot.applied()}, {"instead_of", applied}});
+    const std::chrono::seconds patience = monitor_.policy().begin_install(applied);
+    lifecycle_.begin_install(monotonic_now());
+    clients_.fail(core::Failure::Kind::no_leader);
+    snapshots_.close_for_install();
+    member_.end_core(std::move(snapshot));
+    published_.leader.set(0);
+    clients_.cut_watchers();
+    once_disk_is_idle([this, patience] {
+        if (lifecycle_.is_stopping()) return;
+        disk_.install(
+            member_.machine(), patience, [this] { return member_.blank_machine(); },
+            [this](Disk::Fresh fresh) { on_installed(std::move(fresh)); });
+    });
+}
+
+void Node::Impl::on_installed(Disk::Fresh fresh) {
+    lifecycle_.end_install();
+    if (!fresh.own_state) ++snapshots_installed_;
+    if (lifecycle_.is_stopping()) return;
+    if (!fresh.durable) exit_install_failed(fresh.durable.error().what);
+    const statemachine::Revision slot = member_.globals().applied;
+    if (fresh.own_state) {
+        log::write(
+            log::snapshot_no_space,
+            {{"slot", slot}, {"own_slot", fresh.own_state->applied()}, {"boot", fresh.boot}});
+        monitor_.policy().on_install_abandoned(slot);
+    } else {
+        log::write(log::snapshot_installed, {{"slot", slot}, {"boot", fresh.boot}});
+        monitor_.policy().on_installed();
+    }
+    member_.resume_from(std::move(fresh));
+    network_.reconnect();
+    if (lifecycle_.is_leaving()) return;
+    start_core();
+    schedule_turn();
+}
+
+void Node::Impl::once_disk_is_idle(std::function<void()> then) {
+    if (disk_.idle()) return then();
+    if (lifecycle_.is_stopping() && lifecycle_.is_retired() && disk_.waits_for_room())
+        return then();
+    auto timer = std::make_shared<boost::asio::steady_timer>(io_, std::chrono::milliseconds(1));
+    timer->async_wait(
+        [this, timer, then = std::move(then)](const boost::system::error_code&) mutable {
+            once_disk_is_idle(std::move(then));
+        });
+}
+
+// ---- Shutdown -----------------------------------------------------------------------------------
+
+// The others learn of it at once, because none of them may be restarted now.
+void Node::Impl::announce_stop() {
+    lifecycle_.announce_shutdown();
+    network_.send_condition(status());
+}
+
+void Node::Impl::hand_over(std::chrono::milliseconds patience) {
+    auto done = std::make_shared<std::promise<void>>();
+    auto handed = done->get_future();
+    boost::asio::post(io_, [this, done, patience] {
+        lifecycle_.leave();
+        if (member_.core() != nullptr) {
+            member_.core()->begin_shutdown();
+            network_.send_condition(status());  // No peer may pick it as the next leader.
+            turn();
+        }
+        wait_until_followed(done, Clock::now() + patience);
+    });
+    handed.wait_for(patience + std::chrono::seconds(1));
+}
+
+void Node::Impl::wait_until_followed(const std::shared_ptr<std::promise<void>>& done,
+                                     Clock::time_point deadline) {
+    const core::Core* running = member_.core();
+    const bool leads = running != nullptr && running->replica().role() == paxos::Role::leader;
+    const bool alone =
+        std::ranges::none_of(member_.globals().epochs.back().members, [this](const auto& one) {
+            return one.id != member_.id() && one.role == statemachine::Role::voter;
+        });
+    if (!leads || alone || Clock::now() >= deadline) {
+        done->set_value();
+        return;
+    }
+    auto timer = std::make_shared<boost::asio::steady_timer>(io_, tick_interval);
+    timer->async_wait([this, done, deadline, timer](const boost::system::error_code&) {
+        wait_until_followed(done, deadline);
+    });
+}
+
+void Node::Impl::stop() {
+    // It is no failure if a removed member cannot write. Its writers wait until the process ends,
+    // or until the destructor calls this again.
+    if (!published_.is_retired || !thread_.joinable()) disk_.allow_waiting(false);
+    if (!thread_.joinable()) return;
+    boost::asio::post(io_, [this] { finish(); });
+    thread_.join();
+}
+
+void Node::Impl::finish() {
+    lifecycle_.stop();
+    timer_.cancel();
+    disk_.stop_keeping();
+    network_.transport().stop();  // The messages of peers would keep the disk busy for ever.
+    turn();
+    if (checkpointer_.leave_to_next_start()) return once_disk_is_idle([this] { end_loop(); });
+    // It waits twice, because an earlier commit may still be in progress.
+    once_disk_is_idle([this] {
+        if (member_.core() != nullptr) checkpointer_.commit_now();
+        once_disk_is_idle([this] { end_loop(); });
+    });
+}
+
+void Node::Impl::end_loop() {
+    if (const auto damage = disk_.state().damage())
+        log::write(log::state_left_corrupt, {{"reason", *damage + " is corrupt"}});
+    if (disk_.idle()) network_.save_now();
+    snapshots_.close_for_exit();
+    requests_.release_queued();
+    clients_.fail(core::Failure::Kind::shutting_down);
+    io_.stop();
+}
+
+// The cluster no longer needs this member. The mark lets a later start say why it does not serve.
+void Node::Impl::retire(const std::string& reason) {
+    if (!lifecycle_.retire()) return;
+    published_.is_retired = true;
+    log::write(log::removed_from_cluster, {{"member", member_.id()}, {"reason", reason}});
+    const paxos::Slot at{member_.globals().applied};
+    disk_.write_note([at](persistence::LogStore& log) { return log.try_to_retire(at); },
+                     [this](bool found_space) {
+                         // Without the mark, the others notify its next start.
+                         if (!found_space) log::write(log::removal_not_recorded);
+                         if (options_.on_removed && !lifecycle_.is_leaving()) options_.on_removed();
+                     });
+}
+
+// ---- Node ---------------------------------------------------------------------------------------
+
+Result<std::unique_ptr<Node>, persistence::StorageError> Node::open(Options options,
+                                                                    persistence::LogStore log,
+                                                                    persistence::StateStore state) {
+    // Protobuf sets itself up at its first use. Two threads at once would alarm the thread
+    // sanitizer, which does not see into that library.
+    std::ignore = proto::decode_globals({});
+    MemoryMonitor::prepare_process();
+    auto recovered = recover_state(options, log, state);
+    if (!recovered) return recovered.error();
+    if (const auto on_recovered = std::exchange(options.on_recovered, {})) on_recovered();
+
+    auto impl = std::make_unique<Impl>(std::move(options), std::move(log), std::move(state),
+                                       std::move(*recovered));
+    if (const auto port = impl->listen(); !port)
+        return persistence::StorageError{port.error().what};
+    return std::unique_ptr<Node>(new Node(std::move(impl)));
+}
 
 Node::Node(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Node::~Node() { stop(); }
 
-void Node::start() { impl_->start(impl_->peer_port); }
-std::uint16_t Node::peer_port() const { return impl_->peer_port; }
-bool Node::waits_for_founders() const { return impl_->waits_for_founders(); }
+void Node::start() { impl_->start(); }
+bool Node::waits_for_founders() const { return impl_->is_initial_member() && applied() == 0; }
 void Node::hand_over(std::chrono::milliseconds patience) { impl_->hand_over(patience); }
 void Node::announce_stop() {
     impl_->enter([this] { impl_->announce_stop(); });
@@ -481,26 +583,26 @@ void Node::stop() { impl_->stop(); }
 
 void Node::submit(core::Submission submission, std::function<void(core::SubmitResult)> done) {
     impl_->enter([this, submission = std::move(submission), done = std::move(done)]() mutable {
-        impl_->submit(std::move(submission), std::move(done));
+        impl_->requests().submit(std::move(submission), std::move(done));
     });
 }
 
 void Node::submit_all(std::vector<Submit> submits) {
     impl_->enter([this, submits = std::move(submits)]() mutable {
         for (Submit& each : submits)
-            impl_->submit(std::move(each.submission), std::move(each.done));
+            impl_->requests().submit(std::move(each.submission), std::move(each.done));
     });
 }
 
 void Node::read(core::ReadOptions options, core::Query query) {
     impl_->enter([this, options, query = std::move(query)]() mutable {
-        impl_->read(options, std::move(query));
+        impl_->requests().read(options, std::move(query));
     });
 }
 
 void Node::read_all(std::vector<Read> reads) {
     impl_->enter([this, reads = std::move(reads)]() mutable {
-        for (Read& each : reads) impl_->read(each.options, std::move(each.query));
+        for (Read& each : reads) impl_->requests().read(each.options, std::move(each.query));
     });
 }
 
@@ -509,7 +611,7 @@ void Node::keep_alive(statemachine::SessionId session, statemachine::Caller call
                       std::function<void(core::KeepAliveResult)> done) {
     impl_->enter(
         [this, session, caller = std::move(caller), timeout, done = std::move(done)]() mutable {
-            impl_->keep_alive(session, std::move(caller), timeout, std::move(done));
+            impl_->requests().keep_alive(session, std::move(caller), timeout, std::move(done));
         });
 }
 
@@ -517,14 +619,14 @@ void Node::leases(std::vector<statemachine::SessionId> sessions, std::chrono::mi
                   std::function<void(core::Leases)> done) {
     impl_->enter(
         [this, sessions = std::move(sessions), patience, done = std::move(done)]() mutable {
-            impl_->leases(std::move(sessions), patience, std::move(done));
+            impl_->requests().leases(std::move(sessions), patience, std::move(done));
         });
 }
 
 void Node::hand_over(core::HandOverWish wish, std::chrono::milliseconds timeout,
                      std::function<void(core::HandOverResult)> done) {
     impl_->enter([this, wish, timeout, done = std::move(done)]() mutable {
-        impl_->hand_over(wish, timeout, std::move(done));
+        impl_->requests().hand_over(wish, timeout, std::move(done));
     });
 }
 
@@ -536,7 +638,7 @@ void Node::backup(statemachine::Revision least, std::chrono::milliseconds timeou
 }
 
 void Node::begin_rise() {
-    impl_->enter([this] { impl_->begin_rise(); });
+    impl_->enter([this] { impl_->requests().begin_upgrade(); });
 }
 
 void Node::status(std::function<void(core::Status)> done) {
@@ -549,12 +651,14 @@ std::shared_ptr<void> Node::subscribe(std::function<void(Changes)> sink) {
     return shared;
 }
 
-core::Gateway::Schemas Node::schemas() const { return impl_->schemas(); }
-statemachine::Ptr<statemachine::AccessBook> Node::access() const { return impl_->access(); }
-std::uint64_t Node::applied() const { return impl_->applied(); }
-statemachine::FormatLevel Node::level() const { return impl_->level(); }
-statemachine::TimeMs Node::time() const { return impl_->time(); }
-std::uint16_t Node::leader() const { return impl_->leader(); }
-core::HistoryId Node::history_id() const { return impl_->history_id(); }
+core::Gateway::Schemas Node::schemas() const { return impl_->published().schemas(); }
+statemachine::Ptr<statemachine::AccessState> Node::access() const {
+    return impl_->published().access.get();
+}
+std::uint64_t Node::applied() const { return impl_->published().applied.get(); }
+statemachine::FormatLevel Node::level() const { return impl_->published().level.get(); }
+statemachine::TimeMs Node::time() const { return impl_->published().time(); }
+std::uint16_t Node::leader() const { return impl_->published().leader.get(); }
+core::HistoryId Node::history_id() const { return impl_->published().history_id(); }
 
 }  // namespace gavel::daemon

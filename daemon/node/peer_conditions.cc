@@ -1,12 +1,11 @@
 #include "daemon/node/peer_conditions.h"
 
 #include <algorithm>
-
 #include <utility>
 
 #include "alarms/queries.h"
+#include "base/text_format.h"
 #include "base/utf8.h"
-#include "base/words.h"
 #include "core/membership/member_plan.h"
 
 namespace gavel::daemon {
@@ -26,7 +25,7 @@ bool misses_leader(const core::Status& own, const core::MemberView& view) {
            });
 }
 
-// Messages come only by the connection that their sender has dialled.
+// Messages arrive only on the connection that their sender has dialled.
 bool is_heard(const core::Status& own, const core::MemberView& view) {
     return view.member.id == own.member_id ||
            (view.has_dialled && view.last_contact && *view.last_contact <= core::reachable_within);
@@ -63,7 +62,7 @@ proto::Condition condition_of(const core::Status& own, const std::vector<Alarm>&
                                .log_bytes_max = own.log_bytes_max,
                                .state_bytes = own.state_bytes,
                                .state_bytes_max = own.state_bytes_max};
-    // Those of quotas come early, and every member has them anyway. So the last ones stay.
+    // The last alarms are kept: those of quotas come early, and every member has them anyway.
     std::vector<Alarm>& alarms = condition.alarms = own.alarms;
     alarms.insert(alarms.end(), other_alarms.begin(), other_alarms.end());
     for (const core::MemberView& view : own.members) {
@@ -80,28 +79,30 @@ proto::Condition condition_of(const core::Status& own, const std::vector<Alarm>&
     return condition;
 }
 
-void Conditions::hear(std::uint16_t member, proto::Condition condition, Time now) {
-    std::erase_if(heard_, [now](const auto& one) { return now - one.second.at > condition_lasts; });
+void PeerConditions::record(std::uint16_t member, proto::Condition condition, Time now) {
+    std::erase_if(received_,
+                  [now](const auto& one) { return now - one.second.at > condition_lasts; });
     std::ranges::for_each(condition.alarms, make_values_printable);
-    heard_[member] = {std::move(condition), now};
+    received_[member] = {std::move(condition), now};
 }
 
-void Conditions::add_to(core::Status& status, Time now) const {
+void PeerConditions::add_to(core::Status& status, Time now) const {
     for (core::MemberView& view : status.members) {
-        const auto heard = heard_.find(view.member.id);
-        if (heard == heard_.end() || !view.is_connected || now - heard->second.at > condition_lasts)
+        const auto found = received_.find(view.member.id);
+        if (found == received_.end() || !view.is_connected ||
+            now - found->second.at > condition_lasts)
             continue;
-        const proto::Condition& told = heard->second.condition;
-        view.condition = {.ready = told.ready,
-                          .leader_id = told.leader,
-                          .format_level = told.level,
-                          .compared = told.compared,
-                          .log_bytes = told.log_bytes,
-                          .log_bytes_max = told.log_bytes_max,
-                          .state_bytes = told.state_bytes,
-                          .state_bytes_max = told.state_bytes_max,
-                          .alarms = told.alarms,
-                          .missed = told.unreachable};
+        const proto::Condition& reported = found->second.condition;
+        view.condition = {.ready = reported.ready,
+                          .leader_id = reported.leader,
+                          .format_level = reported.level,
+                          .compared = reported.compared,
+                          .log_bytes = reported.log_bytes,
+                          .log_bytes_max = reported.log_bytes_max,
+                          .state_bytes = reported.state_bytes,
+                          .state_bytes_max = reported.state_bytes_max,
+                          .alarms = reported.alarms,
+                          .missed = reported.unreachable};
     }
     for (core::MemberView& view : status.members) {
         const auto since = leaderless_since_.find(view.member.id);
@@ -113,7 +114,7 @@ void Conditions::add_to(core::Status& status, Time now) const {
     }
 }
 
-void Conditions::observe(const core::Status& own, Time now) {
+void PeerConditions::observe(const core::Status& own, Time now) {
     auto before = std::exchange(leaderless_since_, {});
     for (const core::MemberView& view : own.members) {
         if (misses_leader(own, view))
@@ -121,14 +122,14 @@ void Conditions::observe(const core::Status& own, Time now) {
     }
 }
 
-bool Conditions::is_due(const core::Status& own, Time now) {
+bool PeerConditions::is_due(const core::Status& own, Time now) {
     std::vector<std::uint16_t> missed;
     for (const core::MemberView& view : own.members) {
         if (!is_heard(own, view)) missed.push_back(view.member.id);
     }
     const std::tuple news{own.ready, own.leader_id, std::move(missed)};
-    if (std::exchange(told_, news) == news && now - told_at_ < condition_interval) return false;
-    told_at_ = now;
+    if (std::exchange(sent_, news) == news && now - sent_at_ < condition_interval) return false;
+    sent_at_ = now;
     return true;
 }
 

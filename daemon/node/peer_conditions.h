@@ -12,33 +12,34 @@
 
 namespace gavel::daemon {
 
-// Within the limits of the message: further alarms are left out, and long values cut.
+// Builds this member's message. Alarms and values that exceed its limits are omitted or shortened.
 proto::Condition condition_of(const core::Status& own, const std::vector<Alarm>& other_alarms);
 
-// What the other members tell of themselves, and when this one is to tell them. Of the core thread.
-class Conditions {
+// Keeps what the other members report about their health, and decides when this member sends its
+// own report. Owned by PeerNetwork and used only on the core thread.
+class PeerConditions {
 public:
     using Time = std::chrono::steady_clock::time_point;
 
-    void hear(std::uint16_t member, proto::Condition condition, Time now);
-    // It may come back as another run, with other links.
-    void forget(std::uint16_t member) { heard_.erase(member); }
+    void record(std::uint16_t member, proto::Condition condition, Time now);
+    // A disconnected member may return as another run, with other connections.
+    void forget(std::uint16_t member) { received_.erase(member); }
     void add_to(core::Status& status, Time now) const;
-    // Notes who misses the leader. `own` has been through add_to().
+    // Records which members miss the leader. `own` must have passed through add_to().
     void observe(const core::Status& own, Time now);
-    // Each second, and at once when leader, readiness or links have changed. Says so once.
+    // Returns true once a second, and once after each change of leader, readiness or connections.
     bool is_due(const core::Status& own, Time now);
-    void tell_soon() { told_at_ = {}; }
+    void send_soon() { sent_at_ = {}; }
 
 private:
-    struct Heard {
+    struct Received {
         proto::Condition condition{};
         Time at{};
     };
-    std::map<std::uint16_t, Heard> heard_;
+    std::map<std::uint16_t, Received> received_;
     std::map<std::uint16_t, Time> leaderless_since_;
-    Time told_at_{};
-    std::tuple<bool, std::uint16_t, std::vector<std::uint16_t>> told_{};
+    Time sent_at_{};
+    std::tuple<bool, std::uint16_t, std::vector<std::uint16_t>> sent_{};
 };
 
 }  // namespace gavel::daemon

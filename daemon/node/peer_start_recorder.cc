@@ -2,17 +2,17 @@
 
 namespace gavel::daemon {
 
-// A later Hello of the same start may tell of more writes.
-bool GuestBook::has(std::uint16_t member, const proto::Acquaintance& start) const {
+// A later Hello of the same start may report more writes.
+bool PeerStartRecorder::is_recorded(std::uint16_t member, const proto::Acquaintance& start) const {
     const auto found = starts_.find(member);
     return found != starts_.end() && writing_ != member &&
            found->second.incarnation == start.incarnation && found->second.boot == start.boot &&
            found->second.run == start.run;
 }
 
-void GuestBook::await(std::uint16_t member, const proto::Acquaintance& start, Time now,
-                      std::function<void(Word)> then) {
-    guests_.push_back({now, std::move(then)});
+void PeerStartRecorder::record(std::uint16_t member, const proto::Acquaintance& start, Time now,
+                               std::function<void(Outcome)> then) {
+    waiting_.push_back({now, std::move(then)});
     if (writing_) return;
     writing_ = member;
     writing_since_ = now;
@@ -20,18 +20,18 @@ void GuestBook::await(std::uint16_t member, const proto::Acquaintance& start, Ti
     write_(member, start);
 }
 
-void GuestBook::on_written(bool found_room) {
-    if (writing_ && !found_room) forget(*writing_);
+void PeerStartRecorder::on_written(bool found_space) {
+    if (writing_ && !found_space) forget(*writing_);
     writing_.reset();
-    for (const Guest& guest : std::exchange(guests_, {}))
-        guest.then(found_room ? Word::look_again : Word::no_room);
+    for (const Handshake& handshake : std::exchange(waiting_, {}))
+        handshake.then(found_space ? Outcome::written : Outcome::no_space);
 }
 
-void GuestBook::tick(Time now) {
-    while (!guests_.empty() && now - guests_.front().since >= patience) {
-        const Guest guest = std::move(guests_.front());
-        guests_.erase(guests_.begin());
-        guest.then(Word::too_late);
+void PeerStartRecorder::tick(Time now) {
+    while (!waiting_.empty() && now - waiting_.front().since >= wait_max) {
+        const Handshake handshake = std::move(waiting_.front());
+        waiting_.erase(waiting_.begin());
+        handshake.then(Outcome::timed_out);
     }
 }
 

@@ -12,25 +12,26 @@
 
 namespace gavel::daemon {
 
-// Another member's start is written to the disk before it is admitted. This keeps track of those
-// writes, and of the handshakes that wait for them, so that the core thread need not. Pure.
-class GuestBook {
+// A peer's start is written to the disk before the peer is admitted. This class tracks those writes
+// and the handshakes that wait for them, so that the core thread does not block. Owned by
+// PeerAdmission and used only on the core thread.
+class PeerStartRecorder {
 public:
     using Time = std::chrono::steady_clock::time_point;
-    // Begins a write. on_written() follows later.
+    // Begins a write, whose end the owner reports with on_written().
     using Write = std::function<void(std::uint16_t member, const proto::Acquaintance&)>;
-    enum class Word : std::uint8_t { look_again, no_room, too_late };
-    // Less than a handshake may take, so that the other side hears the reason.
-    static constexpr std::chrono::seconds patience{1};
+    enum class Outcome : std::uint8_t { written, no_space, timed_out };
+    // This is shorter than a handshake's timeout, so that the peer receives the reason.
+    static constexpr std::chrono::seconds wait_max{1};
 
-    explicit GuestBook(Write write) : write_(std::move(write)) {}
+    explicit PeerStartRecorder(Write write) : write_(std::move(write)) {}
 
-    bool has(std::uint16_t member, const proto::Acquaintance& start) const;
+    bool is_recorded(std::uint16_t member, const proto::Acquaintance& start) const;
     // `then` is called once, and not within this call.
-    void await(std::uint16_t member, const proto::Acquaintance& start, Time now,
-               std::function<void(Word)> then);
-    void on_written(bool found_room);
-    // Something else is noted of that member, and may take the place of its start on the disk.
+    void record(std::uint16_t member, const proto::Acquaintance& start, Time now,
+                std::function<void(Outcome)> then);
+    void on_written(bool found_space);
+    // Another record of that member is being written, and may replace its start on the disk.
     void forget(std::uint16_t member) { starts_.erase(member); }
     void tick(Time now);
 
@@ -39,16 +40,16 @@ public:
     bool is_writing_since(Time time) const { return writing_ && writing_since_ <= time; }
 
 private:
-    struct Guest {
+    struct Handshake {
         Time since{};
-        std::function<void(Word)> then{};
+        std::function<void(Outcome)> then{};
     };
 
     Write write_;
-    std::map<std::uint16_t, proto::Acquaintance> starts_;  // Durable, but for that of `writing_`.
+    std::map<std::uint16_t, proto::Acquaintance> starts_;  // All but `writing_` are durable.
     std::optional<std::uint16_t> writing_;
     Time writing_since_{};
-    std::vector<Guest> guests_;  // The earliest first.
+    std::vector<Handshake> waiting_;  // The earliest is first.
 };
 
 }  // namespace gavel::daemon

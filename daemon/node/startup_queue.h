@@ -10,23 +10,23 @@
 
 namespace gavel::daemon {
 
-// Requests that came before the member could take any: while its cluster is founded, or while it
-// takes over a state. Owned by the core thread.
-class Lobby {
+// Holds the requests that arrive before the member can serve them: during a bootstrap, or while it
+// installs a snapshot. Owned by RequestDispatcher and used only on the core thread.
+class StartupQueue {
 public:
-    // Called once, with what is left of the request's time. None: it is turned away.
+    // It is called once, with the remaining timeout, or without one if it is rejected.
     using Request = std::function<void(std::optional<std::chrono::milliseconds>)>;
     static constexpr std::size_t requests_max = 256;  // Each may hold the largest value.
-    static constexpr std::chrono::milliseconds patience{10'000};  // Also of a long poll.
+    static constexpr std::chrono::milliseconds wait_max{10'000};  // Also limits a long poll.
 
     void hold(std::chrono::milliseconds timeout, Request request) {
         if (held_.size() >= requests_max) return request(std::nullopt);
         const auto now = Clock::now();
-        held_.emplace(now + std::min(timeout, patience), Held{now + timeout, std::move(request)});
+        held_.emplace(now + std::min(timeout, wait_max), Held{now + timeout, std::move(request)});
     }
 
-    // Turns away those whose time is over, and lets in the others if `is_open`.
-    void call_up(bool is_open) {
+    // Rejects the requests that have waited too long, and releases the others if `is_open`.
+    void release(bool is_open) {
         const auto now = Clock::now();
         while (!held_.empty() && (is_open || held_.begin()->first <= now)) {
             const auto next = held_.extract(held_.begin());
@@ -43,7 +43,7 @@ private:
         Request request{};
     };
 
-    std::multimap<Clock::time_point, Held> held_;  // By when they are turned away.
+    std::multimap<Clock::time_point, Held> held_;  // Ordered by the time of rejection.
 };
 
 }  // namespace gavel::daemon

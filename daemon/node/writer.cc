@@ -12,7 +12,7 @@ namespace gavel::daemon {
 
 Writer::Writer(const char* name, Priority priority)
     : thread_([this, name, priority] {
-          name_thread(name);
+          set_thread_name(name);
           // On Linux it is the thread's own. A refusal costs only latency.
           // Half of a normal share: backups and removals wait for this work on a busy machine, too.
           constexpr int nicer_by = 3;

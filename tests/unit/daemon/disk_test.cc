@@ -372,28 +372,5 @@ TEST_F(DiskInstall, ThatEndedBeforeTheLogWasCutIsFinishedByTheNextStart) {
     expect_installed(*durable);
 }
 
-Room room_of(std::uint64_t log_mib, std::uint64_t state_mib, std::uint64_t free_mib) {
-    return {.space = {.log = {log_mib << 20, free_mib << 20, 1'000 << 20},
-                      .state = {state_mib << 20, free_mib << 20, 1'000 << 20}},
-            .log_map_bytes = 16ULL << 30,
-            .state_map_bytes = 16ULL << 30,
-            .state_bytes = state_mib << 20};
-}
-
-TEST(RoomOnAVolume, IsAQuarterForTheLogAndTheRestForTheState) {
-    EXPECT_EQ(room_of(10, 90, 900).for_log(), 250U << 20);
-    EXPECT_EQ(room_of(10, 90, 900).for_state(), 750U << 20);
-    EXPECT_EQ(room_of(10, 90, 0).for_log(), 10U << 20) << "it cannot have the state's blocks";
-    EXPECT_EQ(room_of(900, 90, 10).for_state(), 100U << 20) << "nor the state those of the log";
-}
-
-TEST(RoomOnAVolume, IsFillingBeforeItIsShort) {
-    EXPECT_FALSE(room_of(0, 199, 801).is_filling());
-    EXPECT_TRUE(room_of(0, 200, 800).is_filling());
-    EXPECT_FALSE(room_of(0, 249, 751).is_short());
-    EXPECT_TRUE(room_of(0, 250, 750).is_short());
-    EXPECT_TRUE(room_of(0, 1, 99).is_filling()) << "others fill it";
-}
-
 }  // namespace
 }  // namespace gavel::daemon

@@ -12,8 +12,8 @@ namespace {
 
 class MemoryLimitFiles : public testing::Test {
 protected:
-    using Source = MemoryLimit::Source;
-    using Found = std::vector<MemoryLimit>;
+    using Source = core::MemoryLimit::Source;
+    using Found = std::vector<core::MemoryLimit>;
 
     void write(const std::filesystem::path& name, std::string_view text) const {
         std::filesystem::create_directories((root_.path() / name).parent_path());

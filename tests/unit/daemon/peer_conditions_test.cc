@@ -29,12 +29,12 @@ TEST(Condition, FitsItsMessageAndKeepsTheAlarmsThatOnlyThisMemberHas) {
     EXPECT_FALSE(proto::decode_peer_message(proto::encode(told)).has_error());
 }
 
-TEST(Conditions, LastThreeSecondsAndNoLongerThanTheConnection) {
+TEST(PeerConditions, LastThreeSecondsAndNoLongerThanTheConnection) {
     using namespace std::chrono_literals;
-    Conditions conditions;
-    const Conditions::Time then = Conditions::Time() + 1h;
-    conditions.hear(2, {.ready = true}, then);
-    const auto is_known = [&](Conditions::Time now, bool is_connected) {
+    PeerConditions conditions;
+    const PeerConditions::Time then = PeerConditions::Time() + 1h;
+    conditions.record(2, {.ready = true}, then);
+    const auto is_known = [&](PeerConditions::Time now, bool is_connected) {
         core::Status status{.members = {{.member = {.id = 2}, .is_connected = is_connected}}};
         conditions.add_to(status, now);
         return status.members.front().condition.has_value();
@@ -58,13 +58,13 @@ core::Status linked(std::uint16_t own) {
 }
 
 core::Status told_by(const core::Status& teller, core::Status status = linked(1)) {
-    Conditions conditions;
-    conditions.hear(teller.member_id, condition_of(teller, {}), {});
+    PeerConditions conditions;
+    conditions.record(teller.member_id, condition_of(teller, {}), {});
     conditions.add_to(status, {});
     return status;
 }
 
-TEST(Conditions, TellOfABrokenLinkAtOnceAndWithoutAnAlarm) {
+TEST(PeerConditions, ReportABrokenLinkAtOnceAndWithoutAnAlarm) {
     std::vector tellers(3, linked(2));
     tellers[0].members[2].has_dialled = false;
     tellers[1].members[2].last_contact.reset();
@@ -78,7 +78,7 @@ TEST(Conditions, TellOfABrokenLinkAtOnceAndWithoutAnAlarm) {
     EXPECT_THAT(told_by(linked(2)).members[2].unheard_by, IsEmpty());
 }
 
-TEST(Conditions, TakeAMemberThatIsAwayForNoBrokenLink) {
+TEST(PeerConditions, TakeAMemberThatIsAwayForNoBrokenLink) {
     core::Status teller = linked(2);
     teller.alarms = {make_alarm_about(3, AlarmCode::member_never_connected)};
     core::Status own = linked(1);
@@ -88,7 +88,7 @@ TEST(Conditions, TakeAMemberThatIsAwayForNoBrokenLink) {
     EXPECT_THAT(told_by(teller, own).members[2].unheard_by, IsEmpty());
 }
 
-TEST(Conditions, KnowWhomThisMemberNoLongerHears) {
+TEST(PeerConditions, KnowWhomThisMemberNoLongerHears) {
     core::Status own = linked(1);
     own.members[2].has_dialled = false;
     own.members[2].last_contact = core::reachable_within;  // So long the plan would count it.
@@ -96,8 +96,8 @@ TEST(Conditions, KnowWhomThisMemberNoLongerHears) {
     EXPECT_THAT(told_by(linked(2), own).members[2].unheard_by, ElementsAre(1));
 }
 
-TEST(Conditions, AreDueWhenALinkChanges) {
-    Conditions conditions;
+TEST(PeerConditions, AreDueWhenALinkChanges) {
+    PeerConditions conditions;
     core::Status own = linked(1);
     EXPECT_FALSE(conditions.is_due(own, {}));
 
@@ -113,7 +113,7 @@ protected:
     // Who is cut off a second later, as member 1 sees it.
     std::vector<int> with_leaders(std::uint16_t own, std::uint16_t of_second) {
         now_ += std::chrono::seconds(1);
-        conditions_.hear(2, {.leader = of_second}, now_);
+        conditions_.record(2, {.leader = of_second}, now_);
         core::Status status{.member_id = 1, .leader_id = own};
         status.members = {{.member = {.id = 1}, .is_connected = true},
                           {.member = {.id = 2}, .is_connected = true},
@@ -128,8 +128,8 @@ protected:
     }
 
 private:
-    Conditions conditions_;
-    Conditions::Time now_;
+    PeerConditions conditions_;
+    PeerConditions::Time now_;
 };
 
 TEST_F(CutOff, IsWhoHasMissedTheLeaderForTwoSecondsOnEnd) {

@@ -5,74 +5,76 @@
 namespace gavel::daemon {
 namespace {
 
-class Guests : public testing::Test {
+class PeerStarts : public testing::Test {
 protected:
-    using Word = GuestBook::Word;
+    using Outcome = PeerStartRecorder::Outcome;
     static constexpr proto::Acquaintance start{.incarnation = 5, .boot = 2, .run = 7};
 
     void arrive(std::uint16_t member) {
-        book.await(member, start, {}, [this](Word word) { told.push_back(word); });
+        recorder.record(member, start, {},
+                        [this](Outcome outcome) { outcomes.push_back(outcome); });
     }
 
     std::vector<int> written;
-    std::vector<Word> told;
-    GuestBook book{[this](std::uint16_t member, const auto&) { written.push_back(member); }};
+    std::vector<Outcome> outcomes;
+    PeerStartRecorder recorder{
+        [this](std::uint16_t member, const auto&) { written.push_back(member); }};
 };
 
-TEST_F(Guests, AreWrittenOneAtATime) {
+TEST_F(PeerStarts, AreWrittenOneAtATime) {
     arrive(1);
     arrive(2);
-    EXPECT_FALSE(book.has(1, start));
+    EXPECT_FALSE(recorder.is_recorded(1, start));
 
-    book.on_written(true);
+    recorder.on_written(true);
 
     EXPECT_EQ(written, std::vector{1});
-    EXPECT_EQ(told, std::vector(2, Word::look_again));
-    EXPECT_TRUE(book.has(1, start));
-    EXPECT_FALSE(book.has(2, start));
+    EXPECT_EQ(outcomes, std::vector(2, Outcome::written));
+    EXPECT_TRUE(recorder.is_recorded(1, start));
+    EXPECT_FALSE(recorder.is_recorded(2, start));
 }
 
-TEST_F(Guests, AreKnownByTheirStartAlone) {
+TEST_F(PeerStarts, AreKnownByTheirStartAlone) {
     arrive(1);
-    book.on_written(true);
+    recorder.on_written(true);
 
-    EXPECT_TRUE(book.has(1, {.incarnation = 5, .boot = 2, .run = 7, .writes = 9}));
-    EXPECT_FALSE(book.has(1, {.incarnation = 6, .boot = 2, .run = 7}));
-    EXPECT_FALSE(book.has(1, {.incarnation = 5, .boot = 3, .run = 7}));
-    EXPECT_FALSE(book.has(1, {.incarnation = 5, .boot = 2, .run = 8}));
+    EXPECT_TRUE(recorder.is_recorded(1, {.incarnation = 5, .boot = 2, .run = 7, .writes = 9}));
+    EXPECT_FALSE(recorder.is_recorded(1, {.incarnation = 6, .boot = 2, .run = 7}));
+    EXPECT_FALSE(recorder.is_recorded(1, {.incarnation = 5, .boot = 3, .run = 7}));
+    EXPECT_FALSE(recorder.is_recorded(1, {.incarnation = 5, .boot = 2, .run = 8}));
 }
 
-TEST_F(Guests, GainNothingFromAWriteThatAnotherNoteMayReplace) {
+TEST_F(PeerStarts, GainNothingFromAWriteThatAnotherRecordMayReplace) {
     arrive(1);
 
-    book.forget(1);
-    book.on_written(true);
+    recorder.forget(1);
+    recorder.on_written(true);
 
-    EXPECT_FALSE(book.has(1, start));
+    EXPECT_FALSE(recorder.is_recorded(1, start));
 }
 
-TEST_F(Guests, AreTurnedAwayWithoutRoom) {
+TEST_F(PeerStarts, AreRejectedWithoutDiskSpace) {
     arrive(1);
 
-    book.on_written(false);
+    recorder.on_written(false);
 
-    EXPECT_EQ(told, std::vector{Word::no_room});
-    EXPECT_FALSE(book.has(1, start) || book.is_writing());
+    EXPECT_EQ(outcomes, std::vector{Outcome::no_space});
+    EXPECT_FALSE(recorder.is_recorded(1, start) || recorder.is_writing());
 }
 
-TEST_F(Guests, HearOnceOfALateWriteWhichStillCounts) {
-    const GuestBook::Time late(GuestBook::patience);
+TEST_F(PeerStarts, TimeOutOnceWhileALateWriteStillCounts) {
+    const PeerStartRecorder::Time late(PeerStartRecorder::wait_max);
     arrive(1);
 
-    book.tick(late - std::chrono::milliseconds(1));
-    EXPECT_TRUE(told.empty());
-    book.tick(late);
-    EXPECT_TRUE(book.is_writing_since({}));
-    book.on_written(true);
+    recorder.tick(late - std::chrono::milliseconds(1));
+    EXPECT_TRUE(outcomes.empty());
+    recorder.tick(late);
+    EXPECT_TRUE(recorder.is_writing_since({}));
+    recorder.on_written(true);
 
-    EXPECT_EQ(told, std::vector{Word::too_late});
-    EXPECT_TRUE(book.has(1, start));
-    EXPECT_FALSE(book.is_writing_since({}));
+    EXPECT_EQ(outcomes, std::vector{Outcome::timed_out});
+    EXPECT_TRUE(recorder.is_recorded(1, start));
+    EXPECT_FALSE(recorder.is_writing_since({}));
 }
 
 }  // namespace

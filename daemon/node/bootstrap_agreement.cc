@@ -1,0 +1,59 @@
+#include "daemon/node/bootstrap_agreement.h"
+
+#include "daemon/node/clock.h"
+#include "daemon/node/fatal_exit.h"
+#include "daemon/startup/bootstrap.h"
+#include "proto/levels.h"
+
+namespace gavel::daemon {
+
+void BootstrapAgreement::begin() {
+    lifecycle_.begin_agreement(monotonic_now());
+    bootstrap_.emplace(paxos::MemberId{member_.id()}, options_.initial_members.size(),
+                       options_.begins_by_clock ? core::base_at(wall_now(), random_number()) : 0);
+    advance();
+}
+
+void BootstrapAgreement::advance() {
+    constexpr std::chrono::milliseconds repeat_interval{50};
+    if (!bootstrap_ || lifecycle_.is_leaving()) return;
+    const auto base = bootstrap_->base();
+    if (!base && Clock::now() - sent_at_ < repeat_interval) return;
+    sent_at_ = Clock::now();
+    if (base.value_or(0) != 0) member_.begin_at(*base, disk_);
+    const auto message = base ? core::decided_base(member_.globals()) : bootstrap_->wish();
+    for (const auto& initial : options_.initial_members) {
+        if (initial.id != member_.id()) send({initial.id}, message);
+    }
+    if (!base) return;
+    bootstrap_.reset();
+    callbacks_.on_agreed();
+}
+
+void BootstrapAgreement::on_base(paxos::MemberId from, const proto::BootstrapBase& message) {
+    if (bootstrap_) {
+        bootstrap_->on_base(from, message);
+        advance();
+    } else if (member_.core() != nullptr && !message.is_decided) {
+        send(from, core::decided_base(member_.globals()));
+    }
+}
+
+void BootstrapAgreement::on_report(const proto::MemberReport& report) {
+    // The others run an older program and have begun at slot 1 after all. They must not take this
+    // empty state for a later one.
+    const statemachine::Globals& globals = member_.globals();
+    if (globals.leader_start == 0 && report.applied > 0 && report.applied < globals.versions_floor)
+        exit_diverged(disk_.log(), {globals.applied});
+    if (!bootstrap_) return;
+    bootstrap_->on_report(report);
+    advance();
+}
+
+void BootstrapAgreement::send(paxos::MemberId to, proto::BootstrapBase message) const {
+    message.client_address = options_.client_address;
+    message.version = proto::with_levels(options_.version, statemachine::newest_level);
+    callbacks_.send(to, std::move(message));
+}
+
+}  // namespace gavel::daemon

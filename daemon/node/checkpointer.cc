@@ -1,0 +1,129 @@
+#include "daemon/node/checkpointer.h"
+
+#include <algorithm>
+
+namespace gavel::daemon {
+
+static_assert(core::DiskPolicy::Limits{}.unwritten_weight == 8 * StateRhythm::weight_max);
+
+Checkpointer::Checkpointer(std::uint64_t log_retain, LocalMember& member,
+                           const core::Lifecycle& lifecycle, Disk& disk, DiskMonitor& monitor,
+                           SnapshotServer& snapshots)
+    : log_retain_(log_retain),
+      member_(member),
+      lifecycle_(lifecycle),
+      disk_(disk),
+      monitor_(monitor),
+      snapshots_(snapshots),
+      rhythm_(member.id(), Clock::now()) {}
+
+void Checkpointer::request_commit_through(statemachine::Revision slot) {
+    requested_slot_ = std::max(requested_slot_, slot);
+}
+
+statemachine::FormatLevel Checkpointer::wanted_level() const {
+    const core::Core* running = member_.core();
+    return std::max(running != nullptr ? running->mark_wanted() : disk_.marked(),
+                    disk_.state_marked_at_first());
+}
+
+void Checkpointer::mark_level() {
+    const auto wanted = wanted_level();
+    // Marks and commits share one writer. A mark goes first, but one that finds no space must leave
+    // the writer to the commits that free some.
+    if (wanted > disk_.marked() && Clock::now() >= next_mark_at_ && disk_.state_is_idle() &&
+        !monitor_.policy().cannot_write()) {
+        next_mark_at_ = Clock::now() + std::chrono::seconds(1);
+        disk_.mark(wanted);
+    }
+    member_.core()->on_marked(disk_.marked());
+}
+
+void Checkpointer::tick() {
+    core::Core* running = member_.core();
+    if (running != nullptr) {
+        // A crowded log can be truncated only up to the state on disk.
+        commit(disk_.log().is_crowded() || running->owes_a_commit() ||
+               monitor_.policy().needs_state_size(monitor_.observe()));
+        disk_.tidy_state();  // This comes last, because marks and commits have priority.
+        running->on_state_durable(disk_.durable_applied());
+        running->on_log_cut(disk_.log().oldest());
+        disk_.cut(running->cut_point(log_retain_, snapshots_.fetched()));
+    }
+    disk_.leisure().grant(running != nullptr && writer_may_rest());
+}
+
+void Checkpointer::yield_to_core(bool long_command_follows) {
+    disk_.right_of_way().claim(long_command_follows);
+}
+
+void Checkpointer::commit_if_much_is_unwritten() {
+    if (has_used_share(2)) commit_now();
+}
+
+// The unwritten rows have reached that fraction of the disk space or memory that they may take.
+bool Checkpointer::has_used_share(std::uint64_t divisor) const {
+    const core::Core& running = *member_.core();
+    return running.dirty_bytes() >= disk_.room().for_a_commit() / divisor ||
+           running.dirty_weight() >= monitor_.policy().memory().for_unwritten() / divisor;
+}
+
+bool Checkpointer::is_space_tight() const {
+    return monitor_.policy().state() != core::DiskState::normal ||
+           disk_.state_bytes() > disk_.room().map_share() / 2 ||
+           log_retain_ < StateRhythm::commands_max;
+}
+
+void Checkpointer::commit(bool is_urgent) {
+    if (!disk_.state_is_idle()) return;
+    core::Core& running = *member_.core();
+    const core::DiskObservation seen = monitor_.observe();
+    const bool repairs = disk_.state().wants_all_rows(seen.growth());
+    if (seen.applied == seen.durable && !repairs) return;
+    const StateRhythm::Unwritten unwritten{.from = seen.durable,
+                                           .to = seen.applied,
+                                           .rows = running.dirty_rows(),
+                                           .weight = running.dirty_weight(),
+                                           .room_is_tight = is_space_tight()};
+    const bool is_wanted = is_urgent || repairs || requested_slot_ > seen.durable;
+    if (!rhythm_.is_due(unwritten, Clock::now()) && !is_wanted) return;
+    rhythm_.on_written(Clock::now());
+    snapshots_.limit_held_space();
+    monitor_.policy().on_commit_begun(seen);
+    committing_weight_ = unwritten.weight;
+    // Only a writer that has fallen behind is worth the pause in which all rows are collected.
+    const bool avoids_a_merge = unwritten.weight >= StateRhythm::weight_max &&
+                                monitor_.policy().state() == core::DiskState::normal &&
+                                disk_.state().prefers_all_rows(unwritten.rows, seen.growth());
+    const bool is_whole = repairs || avoids_a_merge;
+    disk_.commit_state(is_whole ? running.take_whole_state() : running.take_state_batch());
+}
+
+bool Checkpointer::writer_may_rest() {
+    // A state in LMDB is written at full speed, because no commit is possible while it migrates.
+    if (!disk_.state().is_in_files() || disk_.state().damage()) return false;
+    const core::DiskPolicy& policy = monitor_.policy();
+    const core::DiskObservation seen = monitor_.observe();
+    const core::DiskCondition condition = policy.assess(seen);
+    const bool is_awaited = requested_slot_ > seen.durable || wanted_level() > disk_.marked() ||
+                            lifecycle_.is_leaving() || condition.holds_snapshot();
+    const bool needs_space = is_space_tight() || disk_.log().is_crowded() || condition.holds_back ||
+                             has_used_share(4) || policy.needs_state_size(seen);
+    return rhythm_.allows_rests({.applied = seen.applied,
+                                 .weight = policy.unwritten_weight(seen),
+                                 .is_a_commit = seen.state_is_committing,
+                                 .is_owed = member_.core()->owes_a_commit(),
+                                 .is_urgent = is_awaited || needs_space},
+                                Clock::now());
+}
+
+bool Checkpointer::leave_to_next_start() {
+    const core::Core* running = member_.core();
+    if (running == nullptr || monitor_.policy().cannot_write()) return false;
+    const std::uint64_t commands = member_.globals().applied - disk_.durable_applied();
+    const std::uint64_t committing = disk_.state_bytes_coming() > 0 ? committing_weight_ : 0;
+    return StateRhythm::is_too_much_for_a_stop(commands, committing + running->dirty_weight()) &&
+           disk_.leave_state_behind(running->replica().chosen_prefix());
+}
+
+}  // namespace gavel::daemon

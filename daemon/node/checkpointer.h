@@ -1,0 +1,61 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+
+#include "core/policy/lifecycle.h"
+#include "daemon/node/disk.h"
+#include "daemon/node/disk_monitor.h"
+#include "daemon/node/local_member.h"
+#include "daemon/node/snapshot_server.h"
+#include "daemon/node/state_rhythm.h"
+
+namespace gavel::daemon {
+
+// Gives the state's writer its work (commits, format level marks and compaction), throttles it, and
+// truncates the log behind it. Owned by the node and used only on the core thread.
+class Checkpointer {
+public:
+    Checkpointer(std::uint64_t log_retain, LocalMember& member, const core::Lifecycle& lifecycle,
+                 Disk& disk, DiskMonitor& monitor, SnapshotServer& snapshots);
+
+    // These make commits due until the state on disk has reached the current slot, or that slot.
+    void request_commit() { requested_slot_ = member_.globals().applied; }
+    void request_commit_through(statemachine::Revision slot);
+
+    // Returns the format level with which the directory is to be marked.
+    statemachine::FormatLevel wanted_level() const;
+    // At each tick, a running member calls mark_level(), and then any member calls tick().
+    void mark_level();
+    void tick();
+
+    // Pauses the writer if the next turn executes a long command.
+    void yield_to_core(bool long_command_follows);
+    // These two start a commit if the writer is idle. The member must be running.
+    void commit_now() { commit(true); }
+    void commit_if_much_is_unwritten();
+    // Returns true if a shutdown leaves the unwritten commands to the next start, because a commit
+    // would take too long.
+    bool leave_to_next_start();
+
+private:
+    using Clock = std::chrono::steady_clock;
+
+    void commit(bool is_urgent);
+    bool has_used_share(std::uint64_t divisor) const;
+    bool is_space_tight() const;
+    bool writer_may_rest();
+
+    std::uint64_t log_retain_;
+    LocalMember& member_;
+    const core::Lifecycle& lifecycle_;
+    Disk& disk_;
+    DiskMonitor& monitor_;
+    SnapshotServer& snapshots_;
+    StateRhythm rhythm_;
+    statemachine::Revision requested_slot_ = 0;
+    std::uint64_t committing_weight_ = 0;  // The commands of the latest commit have this weight.
+    Clock::time_point next_mark_at_{};
+};
+
+}  // namespace gavel::daemon

@@ -1,0 +1,79 @@
+#include "daemon/node/disk_monitor.h"
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+
+#include "daemon/logging/alarm_log.h"
+#include "daemon/logging/log.h"
+#include "daemon/node/clock.h"
+
+namespace gavel::daemon {
+
+static_assert(Disk::stall_time == std::chrono::milliseconds(core::DiskPolicy::Limits{}.stall_ms));
+
+DiskMonitor::DiskMonitor(const LocalMember& member, const core::Lifecycle& lifecycle, Disk& disk)
+    : member_(member),
+      lifecycle_(lifecycle),
+      disk_(disk),
+      memory_(policy_.memory(), std::bind_front(&Disk::run_aside, &disk)) {}
+
+core::DiskObservation DiskMonitor::observe() const {
+    const persistence::StateStore& state = disk_.state();
+    core::DiskObservation seen{
+        .now = monotonic_now(),
+        .budget = disk_.room(),
+        .applied = member_.globals().applied,
+        .durable = disk_.durable_applied(),
+        .log_oldest = disk_.log().oldest().number,
+        .log_is_nearly_full = disk_.log_is_nearly_full(),
+        .log_is_overloaded = disk_.is_overloaded(),
+        .log_is_stalled = disk_.stalls(),
+        .log_waits_for_space = disk_.log().room_wait().is_waiting(),
+        .state_is_idle = disk_.state_is_idle(),
+        .state_is_committing = disk_.state_bytes_coming() > 0,
+        .state_waits_for_space = state.room_wait().is_waiting(),
+        .is_installing = lifecycle_.phase() == core::Lifecycle::Phase::installing};
+    // The more expensive questions are asked only when their answers matter.
+    seen.state_reserve_fails = seen.waits_for_space() && state.cannot_use_its_reserve();
+    if (const core::Core* running = member_.core()) {
+        seen.core = core::observe_core(*running);
+        if (seen.core->has_snapshot && state.damage()) {
+            const auto [rows, bytes] = running->snapshot_sink().size();
+            seen.core->snapshot_fits = state.has_room_for(rows, bytes);
+        }
+    }
+    return seen;
+}
+
+core::DiskTransition DiskMonitor::tick() {
+    constexpr std::uint64_t measure_interval_ms = 100;
+    const core::DiskObservation seen = observe();
+    if (seen.now - measured_at_ >= measure_interval_ms) {
+        measured_at_ = seen.now;
+        disk_.look_at_volume(policy_.bytes_to_reserve(seen));
+    }
+    const core::DiskTransition transition = policy_.tick(seen);
+    if (transition.from != transition.to) {
+        const log::Field free_bytes("free_bytes", seen.budget.free_bytes());
+        if (const auto alarm = core::alarm_of(transition.from))
+            log_alarm_cleared(*alarm, {free_bytes});
+        if (const auto alarm = core::alarm_of(transition.to))
+            log_alarm_raised(*alarm, {free_bytes});
+    }
+    memory_.tick(std::chrono::steady_clock::now());
+    return transition;
+}
+
+void DiskMonitor::add_to(core::Status& status) const {
+    status.durable_applied = disk_.durable_applied();
+    status.log_bytes = disk_.log().bytes_used();
+    status.log_bytes_max = disk_.log().map_bytes();
+    status.log_oldest = disk_.log().oldest().number;
+    status.state_bytes_max = disk_.state().map_bytes();
+    status.marked = disk_.marked();
+    status.commits = disk_.commits();
+    policy_.add_to(status, observe(), disk_.state().damage());
+}
+
+}  // namespace gavel::daemon

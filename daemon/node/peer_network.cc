@@ -1,0 +1,224 @@
+#include "daemon/node/peer_network.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "daemon/logging/log.h"
+#include "daemon/node/fatal_exit.h"
+#include "daemon/startup/bootstrap.h"
+#include "proto/levels.h"
+
+namespace gavel::daemon {
+
+PeerNetwork::PeerNetwork(boost::asio::io_context& io, const NodeOptions& options,
+                         LocalMember& member, const core::Lifecycle& lifecycle, Disk& disk,
+                         DiskMonitor& monitor, Callbacks callbacks)
+    : options_(options),
+      member_(member),
+      lifecycle_(lifecycle),
+      disk_(disk),
+      monitor_(monitor),
+      callbacks_(std::move(callbacks)),
+      addresses_(options, member, disk,
+                 [this](const proto::Hello& hello) { return admission_.is_verified(hello); }),
+      peers_(io, transport_options(), transport_callbacks()),
+      admission_(options, member, lifecycle, disk, monitor.policy(), peers_, addresses_),
+      haste_({member.id()}, options.protocol.learner_mode) {}
+
+proto::Hello PeerNetwork::hello() const {
+    const persistence::Identity& identity = member_.identity();
+    return {.format_level = member_.globals().level,
+            .cluster_id = identity.cluster_id,
+            .member = identity.member,
+            .incarnation = identity.incarnation,
+            .boot = member_.boot(),
+            .alpha = identity.alpha,
+            .version = proto::with_levels(options_.version, statemachine::newest_level),
+            .peer_address = to_string(own_address()),
+            .runs = disk_.log().runs()};
+}
+
+Peers::Options PeerNetwork::transport_options() {
+    Peers::Options options{
+        .self = hello(),
+        .writes = [this] { return disk_.log().writes(); },
+        .others = addresses_.to_dial(),
+        .candidates = [this](paxos::MemberId peer) { return addresses_.candidates(peer); },
+        .tls = options_.peer_tls,
+        .recorded = [this](paxos::MemberId peer) { return addresses_.names_of(peer); },
+        .initial_cluster = member_.identity().initial_cluster,
+        .seed = random_number()};
+    options.budget.bulk_bytes = options_.peer_queue_bytes;
+    options.pace = options_.pace.value_or(options.pace);
+    options.redial = std::chrono::milliseconds(
+        std::min<std::uint64_t>(options_.protocol.election_timeout_ms / 5, 1'000));
+    return options;
+}
+
+Peers::Callbacks PeerNetwork::transport_callbacks() {
+    return {
+        .admit = std::bind_front(&PeerAdmission::admit, &admission_),
+        .puts_off = std::bind_front(&PeerAdmission::defer, &admission_),
+        .on_connected = [this](paxos::MemberId, const proto::Hello& hello) { on_connected(hello); },
+        .on_message = std::bind_front(&PeerNetwork::receive, this),
+        .on_writes = std::bind_front(&PeerAdmission::on_writes, &admission_),
+        .on_read = callbacks_.on_input,
+        .on_down = std::bind_front(&PeerNetwork::on_down, this),
+        .on_farewell = std::bind_front(&PeerNetwork::on_farewell, this)};
+}
+
+void PeerNetwork::start() {
+    const std::string& first = member_.identity().peer_address;
+    if (const auto address = parse_address(first); address && *address != own_address())
+        log::write(log::own_address_changed, {{"from", first}, {"to", to_string(own_address())}});
+    peers_.start();
+}
+
+void PeerNetwork::reconnect() {
+    peers_.begin_anew(hello(), addresses_.to_dial());
+    addresses_.on_state_replaced();
+}
+
+void PeerNetwork::on_connected(const proto::Hello& hello) {
+    log::write(log::peer_connected, {{"member", hello.member}, {"boot", hello.boot}});
+    conditions_.send_soon();
+    admission_.on_connected(hello);
+    addresses_.on_connected(hello, peers_);
+    review_at_ = {};
+    if (core::Core* running = member_.core()) {
+        running->connected({hello.member});
+        // The peer may have just started, and needs a report to validate membership changes.
+        running->report_soon();
+        callbacks_.on_input();
+    }
+    callbacks_.on_connected();
+}
+
+void PeerNetwork::on_down(paxos::MemberId peer, bool refused) {
+    log::write(refused ? log::peer_down : log::peer_disconnected, {{"member", peer.number}});
+    conditions_.forget(peer.number);
+    if (member_.core() == nullptr || !refused) return;
+    member_.core()->peer_died(peer);
+    callbacks_.on_input();
+}
+
+void PeerNetwork::on_farewell(const proto::Farewell& farewell) {
+    if (!admission_.believes(farewell)) return;
+    if (farewell.why == proto::Farewell::Why::set_back) exit_stale_directory(disk_.log(), farewell);
+    callbacks_.on_removed(farewell.reason);
+}
+
+void PeerNetwork::receive(paxos::MemberId from, proto::PeerMessage&& message) {
+    if (auto* condition = std::get_if<proto::Condition>(&message)) {
+        if (member_.core() != nullptr) member_.core()->on_readiness(from, condition->ready);
+        return conditions_.record(from.number, std::move(*condition), Clock::now());
+    }
+    if (const auto* base = std::get_if<proto::BootstrapBase>(&message))
+        return callbacks_.on_bootstrap_base(from, *base);
+    const auto* report = std::get_if<proto::MemberReport>(&message);
+    if (report != nullptr) callbacks_.on_report(*report);  // This may start the Core.
+    core::Core* running = member_.core();
+    if (running == nullptr) return;
+    if (report != nullptr) addresses_.on_report(from, *report);
+    if (monitor_.policy().drops(message, monitor_.observe(), running->replica().chosen_prefix())) {
+        ++dropped_for_disk_;
+        return;
+    }
+    haste_.on_message(from, message);
+    running->receive(from, std::move(message));
+}
+
+void PeerNetwork::send(const std::vector<core::Outgoing>& messages) {
+    if (messages.empty()) return;
+    const paxos::Replica& replica = member_.core()->replica();
+    const paxos::Membership& members = replica.membership();
+    haste_.follow(replica.ballot(), members.epoch_of(members.executed().next()).voters);
+    for (const auto& [to, message] : messages) {
+        if (monitor_.policy().withholds(message)) continue;
+        peers_.send(to, message, haste_.is_awaited(to, message));
+    }
+}
+
+void PeerNetwork::send_durable(std::vector<core::Outgoing> messages) {
+    if (member_.core() == nullptr) return;  // The Core that sent them has ended.
+    for (core::Outgoing& outgoing : messages) {
+        if (outgoing.to.number == member_.id()) {
+            haste_.on_message(outgoing.to, outgoing.message);
+            member_.core()->receive(outgoing.to, std::move(outgoing.message));
+            callbacks_.on_input();
+        } else {
+            peers_.send(outgoing.to, outgoing.message);
+        }
+    }
+    peers_.flush();
+}
+
+bool PeerNetwork::send_now(paxos::MemberId to, const proto::PeerMessage& message) {
+    const bool is_queued = peers_.send(to, message);
+    peers_.flush();
+    return is_queued;
+}
+
+void PeerNetwork::send_condition(const core::Status& own) {
+    if (member_.core() == nullptr || own.members.size() < 2 ||
+        !conditions_.is_due(own, Clock::now())) {
+        return;
+    }
+    const proto::PeerMessage message =
+        condition_of(own, options_.other_alarms ? options_.other_alarms() : std::vector<Alarm>());
+    for (const core::MemberView& view : own.members) peers_.send({view.member.id}, message);
+    peers_.flush();
+}
+
+void PeerNetwork::begin_tick() {
+    haste_.tick();
+    admission_.expire_handshakes();
+}
+
+void PeerNetwork::end_tick() {
+    constexpr std::chrono::milliseconds review_interval{250};
+    admission_.save_progress();
+    if (Clock::now() < review_at_) return;
+    review_at_ = Clock::now() + review_interval;
+    const bool is_member = !lifecycle_.has_executed_last_slot();
+    // This does not wait for a Core or a state, because an unreachable member gets neither.
+    if (is_member) peers_.complain_of_one_way_links();
+    review_tls();
+    if (member_.core() == nullptr) return;
+    addresses_.refresh(peers_);
+    if (is_member) addresses_.notify_removed_members(peers_);
+    if (!monitor_.policy().cannot_write()) addresses_.save_in_background();
+}
+
+void PeerNetwork::review_tls() {
+    if (!options_.peer_tls.keyring) return;
+    peers_.review_wires();
+    std::vector<std::string> plain;
+    for (const paxos::MemberId peer : peers_.plain_members()) {
+        const std::string name = addresses_.names_of(peer).name;
+        plain.push_back(name.empty() ? "member " + std::to_string(peer.number) : name);
+    }
+    options_.on_wires(std::move(plain), addresses_.names_of({member_.id()}));
+}
+
+void PeerNetwork::add_to(core::Status& status) const {
+    for (core::MemberView& view : status.members) {
+        view.is_connected = view.member.id == member_.id() || peers_.connected({view.member.id});
+        view.has_dialled = peers_.has_dialled({view.member.id});
+        // A disconnected member cannot have come further than it last reported.
+        if (!view.is_connected && view.applied)
+            view.lag = status.applied - std::min(status.applied, *view.applied);
+    }
+    addresses_.add_to(status);
+    conditions_.add_to(status, Clock::now());
+    status.messages_dropped = peers_.dropped() + dropped_for_disk_;
+}
+
+void PeerNetwork::save_now() {
+    // The members may move next, and then this one needs their latest addresses.
+    if (!monitor_.policy().cannot_write()) addresses_.save_now();
+    admission_.save_now();
+}
+
+}  // namespace gavel::daemon

@@ -1,0 +1,95 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "core/core.h"
+#include "core/gateway.h"
+#include "core/policy/lifecycle.h"
+#include "daemon/node/disk.h"
+#include "daemon/node/disk_monitor.h"
+#include "daemon/node/local_member.h"
+#include "daemon/node/member_addresses.h"
+#include "daemon/node/node_options.h"
+#include "daemon/node/peer_admission.h"
+#include "daemon/node/peer_conditions.h"
+#include "daemon/peers/haste.h"
+#include "daemon/peers/peers.h"
+
+namespace gavel::daemon {
+
+// Connects the Core with the transport, and composes what a member knows about its peers. Owned by
+// the node and used only on the core thread.
+class PeerNetwork {
+public:
+    struct Callbacks {
+        std::function<void()> on_input{};  // The Core may have received something to act on.
+        std::function<void()> on_connected{};
+        std::function<void(paxos::MemberId, const proto::BootstrapBase&)> on_bootstrap_base{};
+        // It is called before the Core receives the report, and also without a Core.
+        std::function<void(const proto::MemberReport&)> on_report{};
+        std::function<void(const std::string& reason)> on_removed{};
+    };
+
+    PeerNetwork(boost::asio::io_context& io, const NodeOptions& options, LocalMember& member,
+                const core::Lifecycle& lifecycle, Disk& disk, DiskMonitor& monitor,
+                Callbacks callbacks);
+
+    Peers& transport() { return peers_; }
+    PeerAdmission& admission() { return admission_; }
+    const Address& own_address() const { return addresses_.own(); }
+
+    void start();
+    // Makes all connections again with the new boot number, after an installation.
+    void reconnect();
+    // Updates whom the transport dials, after a turn.
+    void follow_members() { addresses_.follow_members(peers_); }
+
+    // Queues the Core's messages until the transport is flushed.
+    void send(const std::vector<core::Outgoing>& messages);
+    // Sends the messages that have waited for the log, including those to this member itself.
+    void send_durable(std::vector<core::Outgoing> messages);
+    // Returns false if the message was dropped.
+    bool send_now(paxos::MemberId to, const proto::PeerMessage& message);
+    // Sends this member's health to the others if that is due.
+    void send_condition(const core::Status& own);
+
+    // A tick calls the first before its turn, and the second after it.
+    void begin_tick();
+    void end_tick();
+    void observe(const core::Status& own) { conditions_.observe(own, Clock::now()); }
+    void add_to(core::Status& status) const;
+    // Blocks until what is known about the peers is written. The disk must be idle.
+    void save_now();
+
+private:
+    using Clock = std::chrono::steady_clock;
+
+    proto::Hello hello() const;
+    Peers::Options transport_options();
+    Peers::Callbacks transport_callbacks();
+    void on_connected(const proto::Hello& hello);
+    void on_down(paxos::MemberId peer, bool refused);
+    void on_farewell(const proto::Farewell& farewell);
+    void receive(paxos::MemberId from, proto::PeerMessage&& message);
+    void review_tls();
+
+    const NodeOptions& options_;
+    LocalMember& member_;
+    const core::Lifecycle& lifecycle_;
+    Disk& disk_;
+    DiskMonitor& monitor_;
+    Callbacks callbacks_;
+    MemberAddresses addresses_;
+    Peers peers_;  // It is built from the members above, and calls those below only once started.
+    PeerAdmission admission_;
+    Haste haste_;
+    PeerConditions conditions_;
+    std::uint64_t dropped_for_disk_ = 0;
+    Clock::time_point review_at_{};
+};
+
+}  // namespace gavel::daemon
