@@ -94,7 +94,7 @@ public:
     MemberAddresses& addresses() { return addresses_; }
     const MemberAddresses& addresses() const { return addresses_; }
 
-    // As daemon/node/node_peers.cc does it. Only while it runs.
+    // As daemon/node/peer_admission.cc does it. Only while it runs.
     proto::Hello hello() const;
     const statemachine::Globals& globals() const;
     std::uint64_t run() const { return disk_.directory().runs.back().id; }
