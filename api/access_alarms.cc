@@ -1,7 +1,7 @@
 #include "api/access_alarms.h"
 
 #include "base/address.h"
-#include "statemachine/access/book.h"
+#include "statemachine/access/access_state.h"
 
 namespace gavel::api {
 
@@ -14,11 +14,13 @@ std::string first_unprotected_member(const core::Status& status, bool peers_need
     return {};
 }
 
-std::vector<Alarm> access_alarms(const statemachine::Ptr<statemachine::AccessBook>& book,
+std::vector<Alarm> access_alarms(const statemachine::Ptr<statemachine::AccessState>& access_state,
                                  const core::Status& status, bool peers_need_tls) {
     std::vector<Alarm> alarms;
-    if (!book->is_on() || book == statemachine::closed_book()) return alarms;
-    if (!book->is_narrowed()) alarms.push_back(make_alarm(AlarmCode::anonymous_unrestricted));
+    if (!access_state->is_on() || access_state == statemachine::closed_access_state())
+        return alarms;
+    if (!access_state->is_narrowed())
+        alarms.push_back(make_alarm(AlarmCode::anonymous_unrestricted));
     if (!first_unprotected_member(status, peers_need_tls).empty())
         alarms.push_back(make_alarm(AlarmCode::peer_port_unprotected));
     return alarms;

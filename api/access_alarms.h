@@ -12,7 +12,7 @@ namespace gavel::api {
 std::string first_unprotected_member(const core::Status& status, bool peers_need_tls);
 
 // Returns the alarms for settings that leave the cluster open although access control is enabled.
-std::vector<Alarm> access_alarms(const statemachine::Ptr<statemachine::AccessBook>& book,
+std::vector<Alarm> access_alarms(const statemachine::Ptr<statemachine::AccessState>& access_state,
                                  const core::Status& status, bool peers_need_tls);
 
 }  // namespace gavel::api

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/joined.h"
+#include "base/str_append.h"
 
 namespace gavel::api {
 
@@ -37,7 +37,7 @@ std::string_view Request::query() const {
 }
 
 Response& Response::add(std::string_view name, std::string_view value) {
-    append_joined(fields, name, ": ", value, "\r\n");
+    str_append(fields, name, ": ", value, "\r\n");
     return *this;
 }
 

@@ -57,7 +57,7 @@ struct CoreConfig {
     statemachine::FormatLevel marked = statemachine::first_level;  // The data directory's mark.
     // This is false if an initial member had an older program. A state at its first slot may then
     // be years old, and must not be upgraded automatically.
-    bool rises_if_new = true;
+    bool upgrades_if_new = true;
     CoreLimits limits{};
     paxos::Limits paxos_limits{};
     // These slots are executed as no-ops if their commands cannot be decoded. All members must name

@@ -53,12 +53,13 @@ Core::Core(Config config, statemachine::Machine machine, const paxos::Durable& d
            statemachine::TimeMs wall, Replayed replayed)
     : context_(std::move(config), std::move(machine), durable, now, wall),
       clock_(context_.self(), now, wall),
-      upgrade_({.self = context_.self(),
-                .newest = context_.config.newest_level,
-                .marked = context_.config.marked,
-                .is_fresh = context_.config.rises_if_new && context_.globals().leader_start == 0 &&
-                            replayed.slots == 0 && durable.log.empty()},
-               now),
+      upgrade_(
+          {.self = context_.self(),
+           .newest = context_.config.newest_level,
+           .marked = context_.config.marked,
+           .is_fresh = context_.config.upgrades_if_new && context_.globals().leader_start == 0 &&
+                       replayed.slots == 0 && durable.log.empty()},
+          now),
       unwritten_(std::move(replayed.dirty), replayed.cost),
       comparison_(context_, peers_, upgrade_, turn_, replayed.hashes) {
     context_.durable_applied -= replayed.slots;

@@ -138,7 +138,7 @@ public:
     // Returns all rows instead, to repair the stored state or to save it a merge. This is slow.
     StateBatch take_whole_state() { return unwritten_.take_whole(machine()); }
     // Returns the cost of all that was executed since the last batch. A restart would repeat it.
-    std::uint64_t dirty_weight() const { return unwritten_.cost(); }
+    std::uint64_t unwritten_cost() const { return unwritten_.cost(); }
     std::size_t dirty_rows() const { return unwritten_.row_count(); }
     std::uint64_t dirty_bytes() const { return unwritten_.bytes(); }  // See StateBatch::bytes.
     void on_state_durable(statemachine::Revision applied);
@@ -159,8 +159,10 @@ public:
     // ---- Format levels ----
 
     // An operator wants the newest level, and has seen that all members support it.
-    void begin_rise() { upgrade_.begin(); }
-    bool awaits_first_rise() const { return upgrade_.is_awaited(context_.now, context_.globals()); }
+    void begin_upgrade() { upgrade_.begin(); }
+    bool awaits_first_upgrade() const {
+        return upgrade_.is_awaited(context_.now, context_.globals());
+    }
     // The driver marks the directory with this level, and calls on_marked() once that is durable.
     statemachine::FormatLevel mark_wanted() const { return upgrade_.wanted(); }
     void on_marked(statemachine::FormatLevel level);

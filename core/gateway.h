@@ -82,7 +82,7 @@ public:
     virtual void hand_over(HandOverWish wish, std::chrono::milliseconds timeout,
                            std::function<void(HandOverResult)> done) = 0;
     // Marks this member's directory with the newest level. The others follow, and then the state.
-    virtual void begin_rise() = 0;
+    virtual void begin_upgrade() = 0;
     virtual void status(std::function<void(Status)> done) = 0;
     // The state as it is on the disk, once that is at `least` or beyond.
     virtual void backup(statemachine::Revision least, std::chrono::milliseconds timeout,

@@ -64,7 +64,7 @@ int run(const std::vector<std::string>& arguments) {
 }  // namespace
 
 int main(int argc, char** argv) {
-    gavel::take_standard_descriptors();
+    gavel::reserve_standard_descriptors();
     // The service starts it through a link, whose name `ps` and the journal would show.
     ::prctl(PR_SET_NAME, "gaveld");
     try {

@@ -8,7 +8,7 @@
 #include "alarms/catalogue.h"
 #include "alarms/queries.h"
 #include "base/invariant.h"
-#include "base/words.h"
+#include "base/text_format.h"
 
 namespace gavel::doctor {
 namespace {

@@ -40,12 +40,12 @@ std::uint64_t device_of(int file) { return stat_of(file).st_dev; }
 
 bool is_unlinked(int file) { return stat_of(file).st_nlink == 0; }
 
-Space::OfFile measure_space(int file, std::uint64_t file_bytes) {
-    Space::OfFile space{.file_bytes = file_bytes};
+Space::FileUsage measure_space(int file, std::uint64_t file_bytes) {
+    Space::FileUsage space{.file_bytes = file_bytes};
     struct statvfs volume {};
     if (::fstatvfs(file, &volume) == 0 && volume.f_blocks != 0) {
-        space.free_bytes = std::min(volume.f_bavail * volume.f_frsize, Space::boundless);
-        space.volume_bytes = std::min(volume.f_blocks * volume.f_frsize, Space::boundless);
+        space.free_bytes = std::min(volume.f_bavail * volume.f_frsize, Space::unlimited);
+        space.volume_bytes = std::min(volume.f_blocks * volume.f_frsize, Space::unlimited);
     }
     return space;
 }
@@ -70,11 +70,11 @@ bool Volume::has_missing_path() const {
            is_moved_or_deleted(folder_, "state", state_folder_);
 }
 
-Space Volume::look(const Space::OfState& state) const {
+Space Volume::look(const Space::StateUsage& state) const {
     return {.log = log_.space(),
             .state = state.space,
             .is_one_volume = log_.device() == state.device,
-            .lost_a_file = has_lost_the_log() || has_missing_path() || state.lost_a_file};
+            .has_lost_file = has_lost_log() || has_missing_path() || state.has_lost_file};
 }
 
 void Volume::reserve_for_log(std::uint64_t bytes_max) {
@@ -88,7 +88,7 @@ VolumeFile::VolumeFile(const std::filesystem::path& path)
 
 VolumeFile::~VolumeFile() { ::close(file_); }
 
-Space::OfFile VolumeFile::space() const {
+Space::FileUsage VolumeFile::space() const {
     return measure_space(file_, std::max(size(), allocated_bytes(file_)));
 }
 

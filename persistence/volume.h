@@ -8,31 +8,31 @@ namespace gavel::persistence {
 // The disk space that a data directory uses, and the free space on its volumes.
 struct Space {
     // This is used for a file system that reports no sizes.
-    static constexpr std::uint64_t boundless = 1ULL << 52;
+    static constexpr std::uint64_t unlimited = 1ULL << 52;
 
-    struct OfFile {
+    struct FileUsage {
         std::uint64_t file_bytes{};  // This includes the blocks reserved after the end of the file.
-        std::uint64_t free_bytes = boundless;
-        std::uint64_t volume_bytes = boundless;
+        std::uint64_t free_bytes = unlimited;
+        std::uint64_t volume_bytes = unlimited;
     };
-    struct OfState {
-        OfFile space{};  // This covers all files of the state.
+    struct StateUsage {
+        FileUsage space{};  // This covers all files of the state.
         std::uint64_t device{};
-        bool lost_a_file{};
+        bool has_lost_file{};
     };
-    OfFile log{};
-    OfFile state{};
+    FileUsage log{};
+    FileUsage state{};
     // An operator may have mounted separate volumes for the log and the state.
     bool is_one_volume = true;
     // A file was deleted or moved, so the next start will not find what is written to it.
-    bool lost_a_file{};
+    bool has_lost_file{};
 };
 
 // These functions take the descriptor of an open file or folder.
 std::uint64_t allocated_bytes(int file);
 std::uint64_t device_of(int file);
 bool is_unlinked(int file);
-Space::OfFile measure_space(int file, std::uint64_t file_bytes);
+Space::FileUsage measure_space(int file, std::uint64_t file_bytes);
 
 // Measures a growing file and its volume, and reserves space after the file's end.
 class VolumeFile {
@@ -42,7 +42,7 @@ public:
     VolumeFile(const VolumeFile&) = delete;
     VolumeFile& operator=(const VolumeFile&) = delete;
 
-    Space::OfFile space() const;
+    Space::FileUsage space() const;
     std::uint64_t size() const;
     std::uint64_t device() const { return device_of(file_); }
     bool is_removed() const { return is_unlinked(file_); }
@@ -65,9 +65,9 @@ public:
     Volume(const Volume&) = delete;
     Volume& operator=(const Volume&) = delete;
 
-    Space look(const Space::OfState& state) const;
+    Space look(const Space::StateUsage& state) const;
     // Returns whether a file of the log was deleted. This call is fast, and any thread may make it.
-    bool has_lost_the_log() const { return journal_.is_removed() || log_.is_removed(); }
+    bool has_lost_log() const { return journal_.is_removed() || log_.is_removed(); }
     // Reserves space so that the member can still truncate its log and vote when another program
     // fills the volume.
     void reserve_for_log(std::uint64_t bytes_max);

@@ -37,7 +37,7 @@ bool is_forced_release(const Call& call) {
     return force && *force;
 }
 
-std::string audit_subject_of(const statemachine::Needs& needs) {
+std::string audit_subject_of(const statemachine::Permissions& needs) {
     constexpr std::size_t names_max = 8;
     std::string subject;
     std::size_t count = 0;
@@ -45,7 +45,7 @@ std::string audit_subject_of(const statemachine::Needs& needs) {
         const bool changes =
             (need.verbs & (statemachine::verb::read | statemachine::verb::history)) == 0;
         const bool covers_all_keys = need.name.empty() &&
-                                     need.kind == statemachine::Need::Kind::prefix &&
+                                     need.kind == statemachine::Permission::Kind::prefix &&
                                      need.realm == statemachine::Realm::config;
         // A change of all keys covers the other names, which must not push it out of the list.
         if (changes && covers_all_keys) return "all keys";
@@ -86,8 +86,9 @@ void ConnectionAuditor::refresh_anonymous(const Call& call,
     // The watch may have started before access control was enabled.
     if (call.auth.is_enforced || now - recorded_at_ < std::chrono::seconds(1)) return;
     recorded_at_ = now;
-    const auto book = call.services.gateway.access();
-    const auto rights = book->is_on() ? identify(*book, call.auth.credentials).rights : nullptr;
+    const auto access_state = call.services.gateway.access();
+    const auto rights =
+        access_state->is_on() ? identify(*access_state, call.auth.credentials).rights : nullptr;
     if (rights != nullptr && rights->id() == statemachine::anonymous_id) {
         record_anonymous(call, forwarded_address_.empty() ? address_ : forwarded_address_, now,
                          200);

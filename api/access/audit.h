@@ -16,7 +16,7 @@ std::string_view audit_event_of(const Call& call);
 bool is_keep_alive(const Route& route);
 bool is_forced_release(const Call& call);
 // Lists the first few keys and locks that a command changes.
-std::string audit_subject_of(const statemachine::Needs& needs);
+std::string audit_subject_of(const statemachine::Permissions& needs);
 
 // Writes the audit records of one connection and counts its denied and anonymous requests. The
 // connection owns it and uses it only on its HTTP thread.

@@ -19,7 +19,7 @@ std::optional<tls::TokenDigest> bearer_token(std::string_view field) {
     return tls::digest_token(field);
 }
 
-statemachine::Caller caller_from_transport(const statemachine::AccessBook& book,
+statemachine::Caller caller_from_transport(const statemachine::AccessState& access_state,
                                            const TransportCredentials& transport) {
     using By = statemachine::Caller::By;
     if (transport.is_socket_operator) return {.by = By::socket};
@@ -28,7 +28,7 @@ statemachine::Caller caller_from_transport(const statemachine::AccessBook& book,
     // fit.
     constexpr std::size_t names_max = statemachine::caller_names_max;
     const auto is_listed = [&](const std::string& name) {
-        return book.certificates.contains(name);
+        return access_state.certificates.contains(name);
     };
     const auto listed =
         static_cast<std::size_t>(std::ranges::count_if(*transport.certificate, is_listed));
@@ -94,21 +94,22 @@ bool has_same_credentials(const Request& request, const TransportCredentials& tr
     return previous_field != nullptr && tls::constant_time_equal(*field, *previous_field);
 }
 
-Principal identify(const statemachine::AccessBook& book, const Credentials& credentials) {
+Principal identify(const statemachine::AccessState& access_state, const Credentials& credentials) {
     statemachine::Caller caller;
-    if (book.is_on() && credentials.has_authorization) {
-        const auto known =
-            credentials.token ? book.tokens.find(credentials.token->id) : book.tokens.end();
-        if (known != book.tokens.end() && credentials.token->has_digest(known->second->digest)) {
+    if (access_state.is_on() && credentials.has_authorization) {
+        const auto known = credentials.token ? access_state.tokens.find(credentials.token->id)
+                                             : access_state.tokens.end();
+        if (known != access_state.tokens.end() &&
+            credentials.token->has_digest(known->second->digest)) {
             caller = {.by = statemachine::Caller::By::token, .token = known->first};
-        } else if (book.is_narrowed()) {
+        } else if (access_state.is_narrowed()) {
             return {};
         }
     }
-    if (book.is_on() && caller.by == statemachine::Caller::By::nothing) {
-        caller = caller_from_transport(book, credentials.transport);
+    if (access_state.is_on() && caller.by == statemachine::Caller::By::nothing) {
+        caller = caller_from_transport(access_state, credentials.transport);
     }
-    auto rights = book.rights_of(caller);
+    auto rights = access_state.rights_of(caller);
     return {std::move(caller), std::move(rights)};
 }
 
@@ -131,32 +132,33 @@ bool has_no_access(const statemachine::Rights* rights) {
 
 void AuthContext::identify_as_socket() {
     principal.caller = {.by = statemachine::Caller::By::socket};
-    book.reset();  // This makes the connection's next request look up its caller again.
+    access_state.reset();  // This makes the connection's next request look up its caller again.
 }
 
 void AuthContext::set_rights(statemachine::Ptr<statemachine::Rights> rights) {
     if (rights == principal.rights) return;
     principal.rights = std::move(rights);
-    book.reset();
+    access_state.reset();
 }
 
 bool AuthContext::is_unprivileged() const {
     return is_enforced && has_no_access(principal.rights.get());
 }
 
-std::optional<Problem> check_access(const statemachine::Ptr<statemachine::AccessBook>& book,
-                                    statemachine::Revision history_floor, const AuthContext& auth) {
-    if (!book->is_on()) return std::nullopt;
-    if (auth.is_identified_by(book))
+std::optional<Problem> check_access(
+    const statemachine::Ptr<statemachine::AccessState>& access_state,
+    statemachine::Revision history_floor, const AuthContext& auth) {
+    if (!access_state->is_on()) return std::nullopt;
+    if (auth.is_identified_by(access_state))
         return check_rights(auth.principal.rights, history_floor, auth);
-    return check_rights(identify(*book, auth.credentials).rights, history_floor, auth);
+    return check_rights(identify(*access_state, auth.credentials).rights, history_floor, auth);
 }
 
-statemachine::Ptr<statemachine::AccessBook> authorising_book(const AuthContext& auth) {
+statemachine::Ptr<statemachine::AccessState> authorising_state(const AuthContext& auth) {
     constexpr auto highest_floor = std::numeric_limits<statemachine::Revision>::max();
     if (!auth.is_enforced || check_rights(auth.principal.rights, highest_floor, auth))
         return nullptr;
-    return auth.book.lock();
+    return auth.access_state.lock();
 }
 
 statemachine::Ptr<statemachine::Rights> rights_in(const statemachine::Machine& state,

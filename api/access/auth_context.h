@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "api/problem.h"
-#include "statemachine/access/book.h"
+#include "statemachine/access/access_state.h"
 #include "tls/token.h"
 
 namespace gavel::api {
@@ -40,7 +40,7 @@ struct Principal {
     statemachine::Caller caller{};
     statemachine::Ptr<statemachine::Rights> rights{};  // This is null if the token is invalid.
 };
-Principal identify(const statemachine::AccessBook& book, const Credentials& credentials);
+Principal identify(const statemachine::AccessState& access_state, const Credentials& credentials);
 
 // Returns "token 4f…", "certificate cn:alice", "socket" or "none".
 std::string describe_credential(const Principal& principal);
@@ -52,11 +52,11 @@ struct AuthContext {
     // The core thread reads the first six fields, so they must not change while a query is in
     // flight.
     Credentials credentials{};
-    // This is the result of the latest lookup in `book`.
+    // This is the result of the latest lookup in `access_state`.
     Principal principal{};
-    // The pointer is weak so that an idle connection does not keep an old book alive.
-    std::weak_ptr<const statemachine::AccessBook> book{};
-    statemachine::Needs needs{};
+    // The pointer is weak so that an idle connection does not keep an old access state alive.
+    std::weak_ptr<const statemachine::AccessState> access_state{};
+    statemachine::Permissions needs{};
     // For a watch, this returns whether rights other than `filter_rights` yield the same filter.
     std::function<bool(const statemachine::Rights&)> keeps_filter{};
     statemachine::Ptr<statemachine::Rights> filter_rights{};
@@ -67,8 +67,8 @@ struct AuthContext {
     std::chrono::steady_clock::time_point next_use_check{};
     bool is_enforced{};    // This is true if access control was enabled.
     bool has_refreshed{};  // This is true once AuthRefresh has run, with or without success.
-    // This is the latest book that allowed the request.
-    statemachine::Ptr<statemachine::AccessBook> authorised_by{};
+    // This is the latest access state that allowed the request.
+    statemachine::Ptr<statemachine::AccessState> authorised_by{};
     bool is_authorised{};  // The caller has the required rights.
     bool exceeds_rate{};   // The caller may still release what it holds.
     bool is_partial{};     // The caller's rights cover only part of the request.
@@ -80,11 +80,11 @@ struct AuthContext {
     std::string subject{};        // This becomes AuditRecord::subject.
     std::string denial_reason{};  // This is set if the request was denied because of its caller.
 
-    bool is_identified_by(const statemachine::Ptr<statemachine::AccessBook>& other) const {
-        return !book.owner_before(other) && !other.owner_before(book);
+    bool is_identified_by(const statemachine::Ptr<statemachine::AccessState>& other) const {
+        return !access_state.owner_before(other) && !other.owner_before(access_state);
     }
-    // The command that enables access control uses this, because the book identifies no callers
-    // before it.
+    // The command that enables access control uses this, because the access state identifies no
+    // callers before it.
     void identify_as_socket();
     // The state that executed the command may have mapped the certificate to another identity.
     void set_rights(statemachine::Ptr<statemachine::Rights> rights);
@@ -92,11 +92,13 @@ struct AuthContext {
     bool is_unprivileged() const;
 };
 
-// Returns the error if the book denies the request. Any thread may call this.
-std::optional<Problem> check_access(const statemachine::Ptr<statemachine::AccessBook>& book,
-                                    statemachine::Revision history_floor, const AuthContext& auth);
-// Returns a book that allows the request for every history floor, or null if none is known.
-statemachine::Ptr<statemachine::AccessBook> authorising_book(const AuthContext& auth);
+// Returns the error if the access state denies the request. Any thread may call this.
+std::optional<Problem> check_access(
+    const statemachine::Ptr<statemachine::AccessState>& access_state,
+    statemachine::Revision history_floor, const AuthContext& auth);
+// Returns an access state that allows the request for every history floor, or null if none is
+// known.
+statemachine::Ptr<statemachine::AccessState> authorising_state(const AuthContext& auth);
 // Returns the caller's rights in that state. The request must have passed check_access().
 statemachine::Ptr<statemachine::Rights> rights_in(const statemachine::Machine& state,
                                                   const AuthContext& auth);

@@ -9,12 +9,12 @@
 #include "api/access/rate_limiter.h"
 #include "api/resources/resources.h"
 #include "api/route.h"
-#include "statemachine/access/needs.h"
+#include "statemachine/access/required_permissions.h"
 
 namespace gavel::api {
 namespace {
 
-// Checks the rights that were last looked up. The access book does not know how far back watches
+// Checks the rights that were last looked up. The access state does not know how far back watches
 // can resume, so the query or the command authorises access to history.
 std::optional<Problem> precheck_rights(const AuthContext& auth) {
     using statemachine::Denied;
@@ -108,8 +108,8 @@ std::optional<Problem> apply_limits(Call& call, const Route& route) {
     const statemachine::Identity& identity = call.auth.principal.rights->identity();
     RateLimiter& rate_limiter = call.services.rate_limiter;
     // Operator routes are exempt, so that an operator can always raise its own limits.
-    const bool has_rate =
-        identity.allowance.rate != 0 && route.right.kind != statemachine::Need::Kind::operators;
+    const bool has_rate = identity.allowance.rate != 0 &&
+                          route.right.kind != statemachine::Permission::Kind::operators;
     if (has_rate && !rate_limiter.try_acquire_request(identity, std::chrono::steady_clock::now())) {
         return rate_limit_error(identity);
     }
@@ -143,7 +143,7 @@ void run_within_limits(const CallPtr& call, const Route& route, RouteRunner run)
 
 // Adds the rights that the route requires. Returns false if the request is public.
 bool add_route_needs(Call& call, const Route& route) {
-    using statemachine::Need;
+    using statemachine::Permission;
     using statemachine::Realm;
     using Mode = RouteRight::Mode;
     const RouteRight& right = route.right;
@@ -151,7 +151,8 @@ bool add_route_needs(Call& call, const Route& route) {
         // A verbose probe reveals details of the cluster.
         const auto verbose = call.parameters.flag("verbose");
         if (!verbose || !*verbose) return false;
-        call.auth.needs.push_back({Need::Kind::name, Realm::members, statemachine::verb::read});
+        call.auth.needs.push_back(
+            {Permission::Kind::name, Realm::members, statemachine::verb::read});
     } else if (right.mode == Mode::needs || right.mode == Mode::confirmed) {
         const bool is_named =
             route.capture == Route::Capture::rest || route.capture == Route::Capture::prefix;
@@ -176,7 +177,7 @@ void authenticate(Call& call, const TransportCredentials& transport, const Reque
     if (has_same_credentials(call.request, transport, previous, auth.credentials)) {
         auth = {.credentials = std::move(auth.credentials),
                 .principal = std::move(auth.principal),
-                .book = std::move(auth.book),
+                .access_state = std::move(auth.access_state),
                 .needs = std::move(auth.needs),
                 .next_use_check = auth.next_use_check};
     } else {
@@ -188,18 +189,18 @@ void authenticate(Call& call, const TransportCredentials& transport, const Reque
 }
 
 void identify_caller(Call& call) {
-    const auto book = call.services.gateway.access();
-    call.auth.is_enforced = book->is_on();
-    if (call.auth.is_identified_by(book)) return;
-    call.auth.principal = identify(*book, call.auth.credentials);
-    call.auth.book = book;
+    const auto access_state = call.services.gateway.access();
+    call.auth.is_enforced = access_state->is_on();
+    if (call.auth.is_identified_by(access_state)) return;
+    call.auth.principal = identify(*access_state, call.auth.credentials);
+    call.auth.access_state = access_state;
 }
 
 void admit_request(const CallPtr& call, const Route& route, RouteRunner run) {
     if (!add_route_needs(*call, route)) return run(call, route);
     const AuthContext& auth = call->auth;
     const bool is_by_socket = auth.principal.caller.by == statemachine::Caller::By::socket;
-    if (!is_by_socket && auth.is_identified_by(statemachine::closed_book())) {
+    if (!is_by_socket && auth.is_identified_by(statemachine::closed_access_state())) {
         return respond(
             call, {ProblemCode::not_ready,
                    "this member has not loaded the access control state yet; nothing was done"});
@@ -223,7 +224,7 @@ void admit_request(const CallPtr& call, const Route& route, RouteRunner run) {
     });
 }
 
-void require_rights(const CallPtr& call, statemachine::Needs needs,
+void require_rights(const CallPtr& call, statemachine::Permissions needs,
                     const std::function<void(const CallPtr&)>& then) {
     call->auth.needs = std::move(needs);
     const auto problem = precheck_rights(call->auth);
@@ -236,7 +237,7 @@ void require_rights(const CallPtr& call, statemachine::Needs needs,
 bool precheck_command(Call& call, const statemachine::Command& command) {
     AuthContext& auth = call.auth;
     if (!auth.is_enforced && !call.services.options.access.audits_writes) return true;
-    auth.needs = needs_of(command);
+    auth.needs = required_permissions(command);
     if (auth.subject.empty() && !audit_event_of(call).empty())
         auth.subject = audit_subject_of(auth.needs);
     auth.is_authorised = !precheck_rights(auth) && !auth.exceeds_rate;
@@ -274,10 +275,10 @@ void recheck_command(const CallPtr& call, const statemachine::Command& command,
 }
 
 std::optional<Problem> recheck_access(Call& call) {
-    auto book = call.services.gateway.access();
-    if (book == call.auth.authorised_by) return std::nullopt;
-    auto problem = check_access(book, 0, call.auth);
-    if (!problem) call.auth.authorised_by = std::move(book);
+    auto access_state = call.services.gateway.access();
+    if (access_state == call.auth.authorised_by) return std::nullopt;
+    auto problem = check_access(access_state, 0, call.auth);
+    if (!problem) call.auth.authorised_by = std::move(access_state);
     return problem;
 }
 

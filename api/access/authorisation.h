@@ -7,9 +7,9 @@
 #include "api/call.h"
 
 // These functions authenticate and authorise requests on the HTTP thread. They check against this
-// member's copy of the access book, so that forbidden writes do not fill the log. The binding check
-// happens where a request takes effect: in the state machine for a command, and in query() and
-// read() for a read.
+// member's copy of the access state, so that forbidden writes do not fill the log. The binding
+// check happens where a request takes effect: in the state machine for a command, and in query()
+// and read() for a read.
 namespace gavel::api {
 
 struct Route;
@@ -18,7 +18,7 @@ struct Route;
 // previous request, or an empty one.
 void authenticate(Call& call, const TransportCredentials& transport, const Request& previous,
                   std::chrono::steady_clock::time_point now);
-// Identifies the caller by the current access book. A request that was queued must repeat this.
+// Identifies the caller by the current access state. A request that was queued must repeat this.
 void identify_caller(Call& call);
 using RouteRunner = void (*)(const CallPtr& call, const Route& route);
 // Calls `run` if the caller is authorised and within its limits, and otherwise sends an error.
@@ -26,17 +26,17 @@ void admit_request(const CallPtr& call, const Route& route, RouteRunner run);
 
 // Replaces the rights that the call requires. Calls `then` if the caller has them, and otherwise
 // denies the request.
-void require_rights(const CallPtr& call, statemachine::Needs needs,
+void require_rights(const CallPtr& call, statemachine::Permissions needs,
                     const std::function<void(const CallPtr&)>& then);
 // Replaces the rights that the call requires with those of the command. Returns whether this
-// member's access book allows it.
+// member's access state allows it.
 bool precheck_command(Call& call, const statemachine::Command& command);
 // Handles a command that failed precheck_command(). Catches up with the leader, and then denies the
 // request or calls `then`.
 void recheck_command(const CallPtr& call, const statemachine::Command& command,
                      std::function<void(const CallPtr&)> then);
 
-// Checks the call against the current access book. A handler that responds long after its query
+// Checks the call against the current access state. A handler that responds long after its query
 // needs this.
 std::optional<Problem> recheck_access(Call& call);
 Problem problem_of(const Call& call, const statemachine::Denied& denied);

@@ -8,7 +8,7 @@
 #include "api/access/permission_names.h"
 #include "api/numbers.h"
 #include "api/resources/resources.h"
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "statemachine/access/rights.h"
 #include "statemachine/limits.h"
 

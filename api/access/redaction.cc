@@ -19,20 +19,21 @@ Problem with_detail(const Problem& problem, std::string detail, std::string memb
 
 Problem redact(const Call& call, const statemachine::Outcome& outcome, Problem problem) {
     using namespace statemachine;  // NOLINT(google-build-using-namespace)
-    const auto book = call.services.gateway.access();
-    if (!book->is_on()) return problem;
-    const auto rights = identify(*book, call.auth.credentials).rights;
+    const auto access_state = call.services.gateway.access();
+    if (!access_state->is_on()) return problem;
+    const auto rights = identify(*access_state, call.auth.credentials).rights;
     const auto may_read = [&](std::string_view lock) {
         return rights != nullptr && rights->allows(Realm::locks, verb::read, lock);
     };
     // The outcome does not name the lock of a guard, so it is taken from the required rights.
     const auto may_read_its_locks = [&] {
-        const Needs& needs = call.auth.needs;
-        const auto is_lock_need = [](const Need& need) { return need.realm == Realm::locks; };
+        const Permissions& needs = call.auth.needs;
+        const auto is_lock_need = [](const Permission& need) { return need.realm == Realm::locks; };
         if (std::ranges::none_of(needs, is_lock_need))
             return rights != nullptr && rights->allows_all(Realm::locks, verb::read, {});
-        return std::ranges::all_of(
-            needs, [&](const Need& need) { return !is_lock_need(need) || may_read(need.name); });
+        return std::ranges::all_of(needs, [&](const Permission& need) {
+            return !is_lock_need(need) || may_read(need.name);
+        });
     };
 
     if (const auto* held = std::get_if<LockHeld>(&outcome)) {
@@ -75,7 +76,7 @@ bool may_see_schema_of(const Call& call, std::string_view key) {
 
 bool may_list_own_sessions(const statemachine::Rights& rights) {
     return rights.id() != statemachine::anonymous_id ||
-           rights.allows({.kind = statemachine::Need::Kind::sessions});
+           rights.allows({.kind = statemachine::Permission::Kind::sessions});
 }
 
 Response mark_partial_if(bool is_partial, Response response) {

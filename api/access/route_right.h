@@ -20,7 +20,7 @@ struct RouteRight {
         open  // Every client is allowed.
     };
     Mode mode{};
-    statemachine::Need::Kind kind{};
+    statemachine::Permission::Kind kind{};
     statemachine::Realm realm{};
     statemachine::Verbs verbs{};
 };
@@ -28,7 +28,7 @@ struct RouteRight {
 namespace route_rights {
 
 using Mode = RouteRight::Mode;
-using Extent = statemachine::Need::Kind;
+using Extent = statemachine::Permission::Kind;
 using statemachine::Realm;
 namespace verb = statemachine::verb;
 

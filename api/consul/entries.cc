@@ -4,7 +4,7 @@
 #include "api/consul/ids.h"
 #include "api/json/schema_book.h"
 #include "base/base64.h"
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "base/utf8.h"
 
 namespace gavel::api::consul {

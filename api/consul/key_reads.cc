@@ -204,8 +204,8 @@ void read_keys(const CallPtr& call) {
     if (is_tree) return run_blocking_query(call, *read_params, tree_query(call, params));
     require_rights(
         call,
-        {{statemachine::Need::Kind::name, statemachine::Realm::config, statemachine::verb::read,
-          call->name}},
+        {{statemachine::Permission::Kind::name, statemachine::Realm::config,
+          statemachine::verb::read, call->name}},
         [read_params = *read_params, is_raw = params.has("raw")](const CallPtr& allowed) {
             run_blocking_query(allowed, read_params, key_query(allowed->name, is_raw));
         });

@@ -153,7 +153,7 @@ void write_service(JsonWriter& json, const std::string& id, const Agent::Service
 // A caller who may register services may also list them.
 bool may_list_services(const Call& call) {
     return call.auth.principal.rights &&
-           call.auth.principal.rights->allows({.kind = statemachine::Need::Kind::sessions});
+           call.auth.principal.rights->allows({.kind = statemachine::Permission::Kind::sessions});
 }
 
 // The size estimate is doubled because each check also lists its service.

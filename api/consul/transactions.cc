@@ -11,7 +11,7 @@
 #include "api/consul/transaction_body.h"
 #include "api/resources/resources.h"
 #include "api/write/write.h"
-#include "statemachine/access/needs.h"
+#include "statemachine/access/required_permissions.h"
 
 namespace gavel::api::consul {
 namespace {
@@ -207,9 +207,9 @@ void run_transaction(const CallPtr& call) {
         raw_call->respond(denied_transaction_response(*raw_call, *pending, problem));
     };
     if (is_read_only)
-        return require_rights(call, needs_of(command), [pending](const CallPtr& allowed) {
-            run_read_only(allowed, pending);
-        });
+        return require_rights(
+            call, required_permissions(command),
+            [pending](const CallPtr& allowed) { run_read_only(allowed, pending); });
     execute(call, std::move(command),
             [pending](const CallPtr& current, const core::Executed& executed) {
                 send_transaction_result(current, pending, executed);

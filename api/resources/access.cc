@@ -25,11 +25,11 @@ Response access_enabled_response(const Call& call, const core::Executed& execute
 
 struct PermissionQuery {
     std::optional<std::string> identity{};  // It is empty if the query is about the caller.
-    statemachine::Need need{};
+    statemachine::Permission need{};
 };
 
 Result<PermissionQuery, Problem> parse_permission_query(const Call& call) {
-    using statemachine::Need;
+    using statemachine::Permission;
     PermissionQuery question;
     if (const auto* identity = call.parameters.find("identity")) {
         if (const auto invalid = check_access_name(*identity))
@@ -51,7 +51,8 @@ Result<PermissionQuery, Problem> parse_permission_query(const Call& call) {
     const bool is_prefix = name.empty() || name.ends_with('/') ||
                            verbs == statemachine::verb::quota ||
                            verbs == statemachine::verb::schema;
-    question.need = {is_prefix ? Need::Kind::prefix : Need::Kind::name, *realm, verbs, name};
+    question.need = {is_prefix ? Permission::Kind::prefix : Permission::Kind::name, *realm, verbs,
+                     name};
     return question;
 }
 
@@ -71,7 +72,7 @@ Response permission_response(const Call& call, const PermissionQuery& question,
             problem_of(AccessRefused{AccessRefused::Reason::no_such_identity, *question.identity}));
     }
     const std::string& name = found.rights->identity().name;
-    statemachine::Need need = question.need;
+    statemachine::Permission need = question.need;
     if (need.verbs == statemachine::verb::history && found.rights->allows(need)) {
         need.verbs = statemachine::verb::read;  // The history permission is useless without it.
         if (found.rights->allows(need)) need = question.need;
@@ -96,13 +97,17 @@ Response permission_response(const Call& call, const PermissionQuery& question,
 void get_access(const CallPtr& call) {
     read(
         call, [](const statemachine::Machine& state) { return state.access(); },
-        [](const Call& back, const statemachine::Ptr<statemachine::AccessBook>& book) {
-            const Principal who = identify(*book, back.auth.credentials);
+        [](const Call& back, const statemachine::Ptr<statemachine::AccessState>& access_state) {
+            const Principal who = identify(*access_state, back.auth.credentials);
             const auto& rights = who.rights;
             JsonWriter json;
-            json.open('{').flag("enabled", book->is_on()).flag("narrowed", book->is_narrowed());
+            json.open('{')
+                .flag("enabled", access_state->is_on())
+                .flag("narrowed", access_state->is_narrowed());
             json.text("identity", rights->identity().name).text("proof", describe_credential(who));
-            json.flag("operator", book->is_on() && rights->is_operator()).key("policies").open('[');
+            json.flag("operator", access_state->is_on() && rights->is_operator())
+                .key("policies")
+                .open('[');
             for (const auto& policy : rights->identity().policies) json.text(policy);
             return json_response(200, json.close(']').close('}').take());
         });
@@ -139,18 +144,18 @@ void explain_access(const CallPtr& call) {
     if (!question) return respond(call, question.error());
     const bool is_about_caller =
         !question->identity || *question->identity == call->auth.principal.rights->identity().name;
-    statemachine::Needs needs;
-    if (!is_about_caller) needs.push_back({.kind = statemachine::Need::Kind::operators});
+    statemachine::Permissions needs;
+    if (!is_about_caller) needs.push_back({.kind = statemachine::Permission::Kind::operators});
     require_rights(
         call, std::move(needs), [question = *question, is_about_caller](const CallPtr& allowed) {
             read(
                 allowed,
                 [allowed, question, is_about_caller](const statemachine::Machine& state) {
-                    const auto& book = *state.access();
+                    const auto& access_state = *state.access();
                     return PermissionLookup{is_about_caller
                                                 ? rights_in(state, allowed->auth)
-                                                : book.rights_of_name(*question.identity),
-                                            book.is_on()};
+                                                : access_state.rights_of_name(*question.identity),
+                                            access_state.is_on()};
                 },
                 [question](const Call& back, const PermissionLookup& found) {
                     return permission_response(back, question, found);

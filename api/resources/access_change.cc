@@ -5,7 +5,7 @@
 #include "api/etag.h"
 #include "api/resources/resources.h"
 #include "api/write/write.h"
-#include "base/complete.h"
+#include "base/exhaustive.h"
 
 namespace gavel::api {
 namespace {

@@ -10,9 +10,9 @@
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
 #include "api/write/write.h"
-#include "base/complete.h"
-#include "base/joined.h"
-#include "statemachine/access/needs.h"
+#include "base/exhaustive.h"
+#include "base/str_append.h"
+#include "statemachine/access/required_permissions.h"
 #include "statemachine/limits.h"
 
 namespace gavel::api {
@@ -80,7 +80,7 @@ Response was_put(const Call& call, const core::Executed& executed) {
     json.open('{').text("key", call.name).number("revision", executed.revision);
     json.number("version", put->version).close('}');
     auto response = json_response(put->created ? 201 : 200, json.take());
-    append_joined(response.fields, "ETag: \"", Numeral(executed.revision), "\"\r\n");
+    str_append(response.fields, "ETag: \"", DecimalText(executed.revision), "\"\r\n");
     return response;
 }
 
@@ -165,10 +165,10 @@ Response key_response(const Call& call, const Ptr<KeyValue>& value,
     }
     Response response;
     response.fields.reserve(320);  // All of them fit, unless a text is long.
-    append_joined(response.fields, "ETag: \"", Numeral(value->modified), "\"\r\nLast-Modified: ");
+    str_append(response.fields, "ETag: \"", DecimalText(value->modified), "\"\r\nLast-Modified: ");
     append_http_date(response.fields, value->modified_at);
-    append_joined(response.fields, "\r\nGavel-Create-Revision: ", Numeral(value->created),
-                  "\r\nGavel-Version: ", Numeral(value->version), "\r\n");
+    str_append(response.fields, "\r\nGavel-Create-Revision: ", DecimalText(value->created),
+               "\r\nGavel-Version: ", DecimalText(value->version), "\r\n");
     if (!value->author.empty()) response.add("Gavel-Author", value->author);
     if (!value->identity.empty()) response.add("Gavel-Identity", value->identity);
     if (value->session != 0) response.add("Gavel-Session", session_id(value->session));
@@ -186,8 +186,8 @@ Response key_response(const Call& call, const Ptr<KeyValue>& value,
         return response;
     }
     // A value is data, whatever its type says: no browser is to run it.
-    append_joined(response.fields, "Content-Type: ", value->content_type,
-                  "\r\nX-Content-Type-Options: nosniff\r\nContent-Security-Policy: sandbox\r\n");
+    str_append(response.fields, "Content-Type: ", value->content_type,
+               "\r\nX-Content-Type-Options: nosniff\r\nContent-Security-Policy: sandbox\r\n");
     response.shared_body = value->value;
     return response;
 }
@@ -206,7 +206,7 @@ struct KeyAsked {
 void get_past_key(const CallPtr& call, const core::ReadOptions& options, KeyConditions conditions,
                   Revision revision) {
     call->auth.needs.push_back(
-        need_of_history(call->name, statemachine::Need::Kind::name, revision));
+        history_permission(call->name, statemachine::Permission::Kind::name, revision));
     read(
         call, options,
         [call, revision, conditions = std::move(conditions)](const Machine& state) {

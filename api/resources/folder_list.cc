@@ -131,7 +131,7 @@ void list_folder(const CallPtr& call) {
         read(allowed, take, folder_response);
     };
     require_rights(call,
-                   {{statemachine::Need::Kind::some, statemachine::Realm::config,
+                   {{statemachine::Permission::Kind::some, statemachine::Realm::config,
                      statemachine::verb::read, *prefix}},
                    list);
 }

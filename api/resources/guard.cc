@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "api/numbers.h"
-#include "base/complete.h"
+#include "base/exhaustive.h"
 
 namespace gavel::api {
 namespace {

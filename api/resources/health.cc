@@ -77,11 +77,12 @@ MemberStatus own_member_status(const Call& call, const core::Status& status) {
         member_status_from(view, {status.ready, status.leader_id, status.format_level,
                                   status.compared, status.log_bytes, status.log_bytes_max,
                                   status.state_bytes, status.state_bytes_max, status.alarms});
-    member_status.is_founding = status.is_founding;
+    member_status.is_bootstrapping = status.is_founding;
     member_status.key_bytes = status.key_bytes;
-    const auto book = call.services.gateway.access();
-    member_status.access = {.is_on = book->is_on() && book != statemachine::closed_book(),
-                            .is_narrowed = book->is_narrowed()};
+    const auto access_state = call.services.gateway.access();
+    member_status.access = {
+        .is_on = access_state->is_on() && access_state != statemachine::closed_access_state(),
+        .is_narrowed = access_state->is_narrowed()};
     return member_status;
 }
 
@@ -94,9 +95,10 @@ void drop_unreachable_alarms(MemberStatus& member_status, const KnownMember& mis
 // The result points into `statuses`.
 doctor::ClusterView build_cluster_view(const Call& call, const core::Status& status,
                                        std::deque<MemberStatus>& statuses) {
-    doctor::ClusterView cluster{.best = &statuses.emplace_back(own_member_status(call, status)),
-                                .has_pending = status.epochs.size() > 1,
-                                .knows_callers = false};
+    doctor::ClusterView cluster{
+        .reference = &statuses.emplace_back(own_member_status(call, status)),
+        .has_pending = status.epochs.size() > 1,
+        .knows_anonymous_clients = false};
     for (const core::MemberView& view : status.members) {
         const KnownMember& known = cluster.members.emplace_back(known_member_from(view, status));
         if (view.member.id == status.member_id) continue;
@@ -107,7 +109,7 @@ doctor::ClusterView build_cluster_view(const Call& call, const core::Status& sta
         }
     }
     for (MemberStatus& member_status : statuses) {
-        cluster.told.push_back(&member_status);
+        cluster.statuses.push_back(&member_status);
         for (const KnownMember& known : cluster.members) {
             if (!known.is_heard()) drop_unreachable_alarms(member_status, known);
         }
@@ -116,26 +118,26 @@ doctor::ClusterView build_cluster_view(const Call& call, const core::Status& sta
         for (const MemberStatus& other : statuses) {
             if (one.id < other.id && reports_unreachable(one.alarms, other.id) &&
                 reports_unreachable(other.alarms, one.id))
-                cluster.apart.emplace(one.id, other.id);
+                cluster.partitioned.emplace(one.id, other.id);
         }
     }
-    std::ranges::sort(cluster.told, {}, &MemberStatus::id);
+    std::ranges::sort(cluster.statuses, {}, &MemberStatus::id);
     return cluster;
 }
 
 std::vector<Finding> health_findings(const doctor::ClusterView& cluster) {
     doctor::HealthCheck check(cluster);
-    if (check.founding()) return check.take();
-    check.majority();
+    if (check.check_bootstrap()) return check.take();
+    check.check_quorum();
     for (const KnownMember& member : cluster.members) {
         if (member.is_heard() || !member.last_contact) continue;
         check.add({Finding::Level::problem, "member-unreachable", member.name,
-                   cluster.best->name + " cannot reach this member",
+                   cluster.reference->name + " cannot reach this member",
                    doctor::advice_on_unreachable(member)});
     }
-    check.contact();
-    check.members();
-    check.pending_changes();
+    check.check_contact();
+    check.check_members();
+    check.check_pending_changes();
     return check.take();
 }
 

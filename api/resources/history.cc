@@ -10,8 +10,8 @@
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
 #include "api/write/write.h"
-#include "base/complete.h"
-#include "statemachine/access/needs.h"
+#include "base/exhaustive.h"
+#include "statemachine/access/required_permissions.h"
 
 namespace gavel::api {
 namespace {
@@ -124,7 +124,7 @@ void list_changes(const CallPtr& call, const std::string& key) {
     }
     if (before && *before > 0)
         call->auth.needs.push_back(
-            need_of_history(key, statemachine::Need::Kind::name, *before - 1));
+            history_permission(key, statemachine::Permission::Kind::name, *before - 1));
     const auto options = read_options(*call);
     if (!options) return respond(call, options.error());
     reach(call, *options, before.value_or(0),
@@ -207,8 +207,8 @@ void compare(const CallPtr& call, const std::string& key) {
             return respond(call, bad_parameter(name, "cannot be combined with from"));
         }
     }
-    call->auth.needs.push_back(need_of_history(key, statemachine::Need::Kind::name,
-                                               std::min(**from, to->value_or(**from))));
+    call->auth.needs.push_back(history_permission(key, statemachine::Permission::Kind::name,
+                                                  std::min(**from, to->value_or(**from))));
     read(
         call,
         [key, from = **from, to = *to](const Machine& state) {
@@ -247,7 +247,7 @@ void get_history(const CallPtr& call) {
     const bool pair =
         call->parameters.find("from") != nullptr || call->parameters.find("to") != nullptr;
     require_rights(call,
-                   {{statemachine::Need::Kind::name, statemachine::Realm::config,
+                   {{statemachine::Permission::Kind::name, statemachine::Realm::config,
                      statemachine::verb::read, *key}},
                    [key = *key, pair](const CallPtr& allowed) {
                        pair ? compare(allowed, key) : list_changes(allowed, key);

@@ -12,7 +12,7 @@ namespace gavel::api {
 namespace {
 
 template <class T>
-using AccessTable = statemachine::AccessBook::ByName<T> statemachine::AccessBook::*;
+using AccessTable = statemachine::AccessState::ByName<T> statemachine::AccessState::*;
 
 bool validate_access_name(const CallPtr& call) {
     const auto invalid = check_access_name(call->name);
@@ -28,8 +28,8 @@ void list_documents(const CallPtr& call, AccessTable<T> table, std::string_view 
         return respond(call, foreign_cursor());
     read(
         call, [](const statemachine::Machine& state) { return state.access(); },
-        [table, field, paging = *paging](const Call& back, const auto& book) {
-            const auto& all = (*book).*table;
+        [table, field, paging = *paging](const Call& back, const auto& access_state) {
+            const auto& all = (*access_state).*table;
             JsonWriter json;
             json.open('{').number("revision", back.revision).key(field).open('[');
             auto at = all.upper_bound(paging.after);
@@ -48,9 +48,9 @@ void get_document(const CallPtr& call, AccessTable<T> table,
     if (!validate_access_name(call)) return;
     read(
         call, [](const statemachine::Machine& state) { return state.access(); },
-        [table, missing](const Call& back, const auto& book) {
-            const auto found = ((*book).*table).find(back.name);
-            if (found == ((*book).*table).end()) {
+        [table, missing](const Call& back, const auto& access_state) {
+            const auto found = ((*access_state).*table).find(back.name);
+            if (found == ((*access_state).*table).end()) {
                 return problem_response(
                     back, problem_of(statemachine::AccessRefused{missing, back.name}));
             }
@@ -65,11 +65,11 @@ void get_document(const CallPtr& call, AccessTable<T> table,
 }  // namespace
 
 void list_policies(const CallPtr& call) {
-    list_documents(call, &statemachine::AccessBook::policies, "policies");
+    list_documents(call, &statemachine::AccessState::policies, "policies");
 }
 
 void get_policy(const CallPtr& call) {
-    get_document(call, &statemachine::AccessBook::policies,
+    get_document(call, &statemachine::AccessState::policies,
                  statemachine::AccessRefused::Reason::no_such_policy);
 }
 
@@ -85,11 +85,11 @@ void remove_policy(const CallPtr& call) {
 }
 
 void list_identities(const CallPtr& call) {
-    list_documents(call, &statemachine::AccessBook::identities, "identities");
+    list_documents(call, &statemachine::AccessState::identities, "identities");
 }
 
 void get_identity(const CallPtr& call) {
-    get_document(call, &statemachine::AccessBook::identities,
+    get_document(call, &statemachine::AccessState::identities,
                  statemachine::AccessRefused::Reason::no_such_identity);
 }
 

@@ -74,8 +74,8 @@ KeysAt keys_of_range(const Machine& state, const statemachine::NameRange& range,
 // A list that lost some of its keys between two pages would pass for whole, so it is refused.
 std::optional<statemachine::Denied> lack_of_history(
     const statemachine::Rights& rights, const std::vector<statemachine::NameRange>& scope) {
-    using Kind = statemachine::Need::Kind;
-    statemachine::Needs needs;
+    using Kind = statemachine::Permission::Kind;
+    statemachine::Permissions needs;
     for (const auto& [text, is_prefix] : scope) {
         needs.push_back({is_prefix ? Kind::prefix : Kind::name, statemachine::Realm::config,
                          statemachine::verb::history, text});
@@ -155,8 +155,9 @@ void list_keys(const CallPtr& call) {
     if (!options) return respond(call, options.error());
     const bool goes_on = call->parameters.find("cursor") != nullptr;
     const Revision cursor = goes_on ? *asked->page.revision : 0;
-    statemachine::Needs needs{{statemachine::Need::Kind::some, statemachine::Realm::config,
-                               statemachine::verb::read, asked->prefix}};
+    statemachine::Permissions needs{{statemachine::Permission::Kind::some,
+                                     statemachine::Realm::config, statemachine::verb::read,
+                                     asked->prefix}};
     const auto list = [asked = *std::move(asked)](const CallPtr& back,
                                                   const core::ReadOptions& reached) {
         read(

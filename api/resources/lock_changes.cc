@@ -13,9 +13,9 @@
 #include "api/resources/lock_details.h"
 #include "api/resources/resources.h"
 #include "api/write/write.h"
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "statemachine/limits.h"
-#include "statemachine/locks/sharing.h"
+#include "statemachine/locks/holder_limit.h"
 
 namespace gavel::api {
 namespace {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "api/resources/resources.h"
-#include "base/complete.h"
+#include "base/exhaustive.h"
 
 namespace gavel::api {
 

@@ -12,7 +12,7 @@
 #include "api/resources/lock_details.h"
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "statemachine/clocks.h"
 
 namespace gavel::api {
@@ -27,12 +27,12 @@ using statemachine::Token;
 using std::chrono::milliseconds;
 
 // Whoever looks at a lock must not hold up everybody else.
-constexpr Machine::LockShown shown_of_one{.holders = 1'000, .waiters = 1'000};
-constexpr Machine::LockShown shown_in_a_list{.holders = 16, .waiters = 1};
+constexpr statemachine::LockShown shown_of_one{.holders = 1'000, .waiters = 1'000};
+constexpr statemachine::LockShown shown_in_a_list{.holders = 16, .waiters = 1};
 
 // A lock with the names of the sessions around it, copied out of the state.
 struct LockView {
-    Machine::LockView lock{};  // Without holders and queue: never held, or forgotten.
+    statemachine::LockView lock{};  // Without holders and queue: never held, or forgotten.
     std::vector<Ptr<statemachine::Session>> holder_sessions{};  // Null: it is ending.
     std::vector<std::string> queue_names{};
     statemachine::TimeMs now{};
@@ -54,7 +54,7 @@ std::string session_name(const Machine& state, SessionId id) {
 }
 
 // `now` may be a little behind the leaders' stamps, which stand in the state.
-LockView named(const Machine& state, Machine::LockView lock, statemachine::TimeMs now) {
+LockView named(const Machine& state, statemachine::LockView lock, statemachine::TimeMs now) {
     LockView view{.lock = std::move(lock),
                   .now = date_at(state.globals(), now),
                   .revision = state.applied(),
@@ -71,7 +71,7 @@ LockView named(const Machine& state, Machine::LockView lock, statemachine::TimeM
 
 LockView view_of_lock(const Machine& state, const std::string& name, statemachine::TimeMs now) {
     auto lock = state.lock(name, shown_of_one);
-    return named(state, lock ? *std::move(lock) : Machine::LockView{.name = name}, now);
+    return named(state, lock ? *std::move(lock) : statemachine::LockView{.name = name}, now);
 }
 
 bool is_held(const LockView& view) { return view.lock.holder_count > 0; }
@@ -93,7 +93,7 @@ std::vector<SessionId> holders_of(std::span<const LockView> views) {
 
 // Name, whether it is held, under which limit, and by whom.
 void write_head(JsonWriter& json, const LockView& view, const core::Leases& leases) {
-    static_assert(fields_of<statemachine::Machine::LockView> == 8);
+    static_assert(fields_of<statemachine::LockView> == 8);
     static_assert(fields_of<Holder> == 7);
     json.open('{').text("name", view.lock.name).flag("held", is_held(view));
     if (view.lock.limit > 0) json.number("limit", view.lock.limit);
@@ -273,7 +273,7 @@ Response locks_listed(const Call& call, const LockList& list, const core::Leases
     std::size_t count = 0;
     for (; count < std::min(limit, views.size()) && json.size() < page_bytes_max; ++count) {
         write_head(json, views[count], leases);
-        const Machine::LockView& lock = views[count].lock;
+        const statemachine::LockView& lock = views[count].lock;
         json.number("queue_length", lock.queue_length);
         if (lock.lock != nullptr && lock.lock->delay > 0)
             write_delay(json, *lock.lock, views[count]);
@@ -303,7 +303,8 @@ void explain_lock(const CallPtr& call) {
     const statemachine::Verbs verbs =
         statemachine::verb::read | (*token ? statemachine::verb::acquire : 0);
     require_rights(
-        call, {{statemachine::Need::Kind::name, statemachine::Realm::locks, verbs, call->name}},
+        call,
+        {{statemachine::Permission::Kind::name, statemachine::Realm::locks, verbs, call->name}},
         [token = *token, session](const CallPtr& allowed) {
             token ? check_token(allowed, *token, session) : show_lock(allowed);
         });
@@ -330,7 +331,7 @@ void list_locks(const CallPtr& call) {
             });
     };
     require_rights(call,
-                   {{statemachine::Need::Kind::some, statemachine::Realm::locks,
+                   {{statemachine::Permission::Kind::some, statemachine::Realm::locks,
                      statemachine::verb::read, *prefix}},
                    list);
 }

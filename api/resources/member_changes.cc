@@ -9,7 +9,7 @@
 #include "api/write/deduplication.h"
 #include "api/write/write.h"
 #include "base/address.h"
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "base/hex.h"
 #include "core/membership/member_plan.h"
 #include "statemachine/limits.h"

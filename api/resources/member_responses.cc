@@ -3,7 +3,7 @@
 #include <chrono>
 
 #include "api/resources/resources.h"
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "base/hex.h"
 #include "core/membership/member_plan.h"
 

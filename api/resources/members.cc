@@ -4,7 +4,7 @@
 #include "api/json/json.h"
 #include "api/numbers.h"
 #include "api/resources/resources.h"
-#include "base/complete.h"
+#include "base/exhaustive.h"
 
 namespace gavel::api {
 namespace {

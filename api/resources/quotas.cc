@@ -5,7 +5,7 @@
 #include "api/numbers.h"
 #include "api/resources/resources.h"
 #include "api/write/write.h"
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "statemachine/limits.h"
 
 namespace gavel::api {
@@ -16,7 +16,7 @@ using statemachine::QuotaBounds;
 
 // Of a quota; without one of everything the limits of the state stand in its place.
 struct QuotaList {
-    std::vector<Machine::QuotaView> quotas{};
+    std::vector<statemachine::QuotaView> quotas{};
     std::uint64_t sessions{};
     statemachine::Limits limits{};
     statemachine::Revision revision{};
@@ -30,7 +30,7 @@ QuotaList take_quotas(const Machine& state, const statemachine::Rights& rights) 
     };
     QuotaList list{state.quotas(), state.sessions().size(), state.limits(), state.applied(),
                    is_hidden({})};
-    std::erase_if(list.quotas, [&](const Machine::QuotaView& view) {
+    std::erase_if(list.quotas, [&](const statemachine::QuotaView& view) {
         return is_hidden(view.quota != nullptr ? view.quota->prefix : std::string());
     });
     return list;
@@ -42,8 +42,8 @@ void write_use(JsonWriter& json, std::string_view what, std::uint64_t used,
     json.key(what).open('{').number("used", used).number("limit", *limit).close('}');
 }
 
-void write_quota(JsonWriter& json, const Machine::QuotaView& view, const QuotaList& list) {
-    static_assert(fields_of<statemachine::Machine::QuotaView> == 3);
+void write_quota(JsonWriter& json, const statemachine::QuotaView& view, const QuotaList& list) {
+    static_assert(fields_of<statemachine::QuotaView> == 3);
     static_assert(fields_of<statemachine::Quota> == 2);
     static_assert(fields_of<QuotaBounds> == 3);
     const bool of_everything = view.quota == nullptr || view.quota->prefix.empty();

@@ -223,7 +223,7 @@ void query(const CallPtr& call, core::ReadOptions options, Take take, Then then,
 template <class Take, class Render>
 void read(const CallPtr& call, core::ReadOptions options, Take take, Render render) {
     // The core thread would have to fetch call->auth from another processor's cache.
-    auto passed = authorising_book(call->auth);
+    auto passed = authorising_state(call->auth);
     auto ask = [call, take, render, passed = std::move(passed)](
                    const statemachine::Machine* state, std::optional<core::Failure> failure) {
         auto& mailbox = call->services.mailbox;

@@ -12,8 +12,8 @@
 #include "api/write/deduplication.h"
 #include "api/write/validation.h"
 #include "api/write/write.h"
-#include "base/complete.h"
-#include "statemachine/access/needs.h"
+#include "base/exhaustive.h"
+#include "statemachine/access/required_permissions.h"
 
 namespace gavel::api {
 namespace {
@@ -131,10 +131,10 @@ Response foreseen(const Planned& planned) {
     return response;
 }
 
-statemachine::Needs needs_at(statemachine::FormatLevel level, const RollBack& command) {
-    statemachine::Needs needs = needs_of(command);
+statemachine::Permissions needs_at(statemachine::FormatLevel level, const RollBack& command) {
+    statemachine::Permissions needs = required_permissions(command);
     if (level >= statemachine::files_level) {
-        for (auto& need : needs_of_condition(command)) needs.push_back(std::move(need));
+        for (auto& need : condition_permissions(command)) needs.push_back(std::move(need));
     }
     return needs;
 }

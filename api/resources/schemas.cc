@@ -11,7 +11,7 @@
 #include "api/write/deduplication.h"
 #include "api/write/validation.h"
 #include "api/write/write.h"
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "statemachine/limits.h"
 
 namespace gavel::api {
@@ -39,7 +39,8 @@ SchemaList take_schemas(const Machine& state, const statemachine::Rights& rights
     constexpr statemachine::Verbs verbs = statemachine::verb::read | statemachine::verb::schema;
     SchemaList list{state.schemas(), state.applied(), !rights.allows_all(config, verbs, {})};
     std::erase_if(list.schemas, [&](const Ptr<Schema>& schema) {
-        return !rights.allows({statemachine::Need::Kind::some, config, verbs, schema->prefix});
+        return !rights.allows(
+            {statemachine::Permission::Kind::some, config, verbs, schema->prefix});
     });
     return list;
 }
@@ -268,8 +269,8 @@ void set_schema(const CallPtr& call) {
         read_more(back, check);
     };
     // The check tells of the values that are there.
-    statemachine::Needs needs = call->auth.needs;
-    needs.push_back({statemachine::Need::Kind::prefix, statemachine::Realm::config,
+    statemachine::Permissions needs = call->auth.needs;
+    needs.push_back({statemachine::Permission::Kind::prefix, statemachine::Realm::config,
                      statemachine::verb::read, call->name});
     require_rights(
         call, std::move(needs), [look, only_checks = *only_checks](const CallPtr& allowed) {

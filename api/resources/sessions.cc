@@ -12,7 +12,7 @@
 #include "api/watch/event_text.h"
 #include "api/write/deduplication.h"
 #include "api/write/write.h"
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "statemachine/limits.h"
 
 namespace gavel::api {
@@ -369,7 +369,7 @@ void list_sessions(const CallPtr& call) {
             });
     };
     if (sees_all_sessions(*call->auth.principal.rights)) return list(call);
-    require_rights(call, {{.kind = statemachine::Need::Kind::sessions}}, list);
+    require_rights(call, {{.kind = statemachine::Permission::Kind::sessions}}, list);
 }
 
 void keep_session_alive(const CallPtr& call) {

@@ -44,10 +44,10 @@ void write_tls_status(JsonWriter& json, const TlsStatus& tls) {
 }
 
 void write_access_status(JsonWriter& json, const Call& call) {
-    const auto book = call.services.gateway.access();
-    if (!book->is_on() || book == statemachine::closed_book()) return;
+    const auto access_state = call.services.gateway.access();
+    if (!access_state->is_on() || access_state == statemachine::closed_access_state()) return;
     RateLimiter& rate_limiter = call.services.rate_limiter;
-    json.key("access").open('{').flag("narrowed", book->is_narrowed());
+    json.key("access").open('{').flag("narrowed", access_state->is_narrowed());
     json.number("refusals", rate_limiter.refusals)
         .number("anonymous_requests", rate_limiter.anonymous_requests);
     write_texts(json, "anonymous_addresses",
@@ -60,8 +60,8 @@ void add_access_alarms(const Call& call, core::Status& status) {
     if (options.alarms) {
         for (auto& alarm : options.alarms()) status.alarms.push_back(std::move(alarm));
     }
-    const auto book = call.services.gateway.access();
-    for (auto& alarm : access_alarms(book, status, options.peers_need_tls))
+    const auto access_state = call.services.gateway.access();
+    for (auto& alarm : access_alarms(access_state, status, options.peers_need_tls))
         status.alarms.push_back(std::move(alarm));
 }
 

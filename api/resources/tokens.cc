@@ -9,8 +9,8 @@
 #include "api/resources/access_change.h"
 #include "api/resources/resources.h"
 #include "api/write/write.h"
-#include "base/complete.h"
 #include "base/duration.h"
+#include "base/exhaustive.h"
 #include "base/hex.h"
 #include "statemachine/clocks.h"
 
@@ -76,7 +76,7 @@ void add_token(const CallPtr& call, statemachine::AddToken change) {
 }
 
 struct TokenListing {
-    statemachine::Ptr<statemachine::AccessBook> book{};
+    statemachine::Ptr<statemachine::AccessState> access_state{};
     statemachine::TimeMs age_clock{};  // It is extrapolated to the current time.
 };
 
@@ -143,7 +143,7 @@ void list_tokens(const CallPtr& call) {
         },
         [after, limit = paging->limit](const Call& back, const TokenListing& read) {
             const auto* identity = back.parameters.find("identity");
-            const auto& tokens = read.book->tokens;
+            const auto& tokens = read.access_state->tokens;
             JsonWriter json;
             json.open('{').number("revision", back.revision).key("tokens").open('[');
             std::size_t count = 0;

@@ -9,7 +9,7 @@
 #include "api/numbers.h"
 #include "api/resources/resources.h"
 #include "base/base64.h"
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "statemachine/limits.h"
 
 namespace gavel::api {

@@ -7,7 +7,7 @@
 #include "api/resources/resources.h"
 #include "api/resources/transaction_request.h"
 #include "api/write/write.h"
-#include "base/complete.h"
+#include "base/exhaustive.h"
 
 namespace gavel::api {
 namespace {

@@ -114,7 +114,7 @@ void poll_upgrade(const CallPtr& call, Upgrade upgrade) {
         }
         if (!obstacles.empty()) return respond(back, upgrade_blocked_problem(obstacles, status));
         if (upgrade.dry_run) return back->respond(upgrade_response(upgrade));
-        back->services.gateway.begin_rise();
+        back->services.gateway.begin_upgrade();
         upgrade.has_begun = true;
         schedule_upgrade_poll(back, upgrade);
     });

@@ -10,7 +10,7 @@
 #include "api/consul/request.h"
 #include "api/router.h"
 #include "api/server/connection.h"
-#include "base/let_go.h"
+#include "base/free_memory.h"
 
 namespace gavel::api {
 namespace {
@@ -60,7 +60,7 @@ void StreamConnection::read_after_the_others() {
 // An idle connection holds little.
 void StreamConnection::give_back_room() {
     output_.shrink(false);
-    if (!reading_ && input_.size() > input_bytes_idle) let_go_of(input_);
+    if (!reading_ && input_.size() > input_bytes_idle) free_memory(input_);
 }
 
 void StreamConnection::read() {
@@ -221,7 +221,7 @@ void StreamConnection::handle_large_body() {
 }
 
 void StreamConnection::let_go_of_body() {
-    let_go_of(request.body);
+    free_memory(request.body);
     body_share_.reset();
 }
 

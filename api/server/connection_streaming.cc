@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "api/server/connection.h"
-#include "base/let_go.h"
+#include "base/free_memory.h"
 
 namespace gavel::api {
 namespace {
@@ -60,13 +60,13 @@ bool StreamConnection::has_own_limit() const {
 
 // Streams are many and long, and nothing more is asked on this connection.
 void StreamConnection::let_go_of_request() {
-    let_go_of(request.target);
-    let_go_of(request.headers);
+    free_memory(request.target);
+    free_memory(request.headers);
     parameters = {};
     output_.shrink(true);
     filled_ = 0;
     if (reading_) return;
-    let_go_of(input_);
+    free_memory(input_);
     input_.resize(input_bytes_streaming);
 }
 

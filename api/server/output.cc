@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string_view>
 #include <utility>
-#include "base/let_go.h"
+#include "base/free_memory.h"
 
 namespace gavel::api {
 namespace {
@@ -37,12 +37,12 @@ std::array<boost::asio::const_buffer, 2> ResponseOutput::buffers() const {
 
 void ResponseOutput::on_written() {
     shared_body_ = {};
-    let_go_of(own_body_);
+    free_memory(own_body_);
     share_.reset();
 }
 
 void ResponseOutput::shrink(bool all) {
-    if (all || text_.capacity() > output_bytes_kept) let_go_of(text_);
+    if (all || text_.capacity() > output_bytes_kept) free_memory(text_);
 }
 
 void StreamOutput::add(Piece piece) {

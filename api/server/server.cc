@@ -72,7 +72,7 @@ public:
         }
         for (auto& worker : workers_) {
             threads_.emplace_back([worker] {
-                name_thread("gaveld-http");
+                set_thread_name("gaveld-http");
                 worker->run();
             });
         }

@@ -9,7 +9,7 @@
 #include "api/durations.h"
 #include "api/router.h"
 #include "base/hex.h"
-#include "base/joined.h"
+#include "base/str_append.h"
 #include "statemachine/history.h"
 
 namespace gavel::api {
@@ -298,7 +298,7 @@ std::string_view Worker::date() {
 }
 
 void Worker::append_request_id(std::string& onto) {
-    append_joined(onto, id_prefix_, Numeral(++id_count_));
+    str_append(onto, id_prefix_, DecimalText(++id_count_));
 }
 
 }  // namespace gavel::api

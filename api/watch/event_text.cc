@@ -5,7 +5,7 @@
 #include "api/numbers.h"
 #include "api/resources/resources.h"
 #include "base/base64.h"
-#include "base/complete.h"
+#include "base/exhaustive.h"
 #include "base/utf8.h"
 
 namespace gavel::api {

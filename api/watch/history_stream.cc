@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "api/resources/resources.h"
-#include "base/let_go.h"
+#include "base/free_memory.h"
 
 namespace gavel::api {
 
@@ -55,7 +55,7 @@ void HistoryStream::go_on() {
     const bool shows = !text.empty();
     if (shows) send_own(std::move(text));
     if (gone() || next_ < piece_.changes.size()) return;
-    let_go_of(piece_.changes);
+    free_memory(piece_.changes);
     next_ = 0;
     if (piece_.is_last) return send_kept();
     if (!shows) read_on();
@@ -86,7 +86,7 @@ void HistoryStream::catch_up() {
 }
 
 void HistoryStream::forget_kept() {
-    let_go_of(kept_);
+    free_memory(kept_);
     kept_bytes_ = 0;
 }
 

@@ -17,7 +17,7 @@
 #include "api/watch/filter_parameters.h"
 #include "api/watch/watch_rights.h"
 #include "api/watch/watch_stream.h"
-#include "statemachine/locks/touches.h"
+#include "statemachine/locks/lock_activity.h"
 #include "statemachine/rows/digest.h"
 
 namespace gavel::api {
@@ -79,7 +79,7 @@ void add_session(const Machine& state, const AuthContext& auth, SessionId id, Re
     sample.digest += 1 + (is_fully_visible ? state.key_count_of(id) : 0);
     sample.is_touched =
         sample.is_touched ||
-        state.touches().any_since(since, [&](std::string_view lock, SessionId by) {
+        state.lock_activity().any_since(since, [&](std::string_view lock, SessionId by) {
             return by == id &&
                    (is_fully_visible ||
                     principal.rights->allows(Realm::locks, verb::read | verb::acquire, lock));
@@ -105,8 +105,9 @@ PulseSample take_pulse_sample(const Machine& state, const AuthContext& auth,
         return filter.matches_lock(lock);
     };
     const bool has_locks = !filter.locks.empty() || !filter.lock_names.empty();
-    PulseSample sample{.is_touched = has_locks && state.touches().any_since(since, is_watched),
-                       .digest = digest.value()};
+    PulseSample sample{
+        .is_touched = has_locks && state.lock_activity().any_since(since, is_watched),
+        .digest = digest.value()};
     if (targets.session != 0) add_session(state, auth, targets.session, since, sample);
     add_holders(state, targets.lock, sample);
     return sample;

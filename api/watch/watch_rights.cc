@@ -37,9 +37,9 @@ bool may_read_something(const statemachine::Rights& rights) {
     return readable_part(match_all_filter(), rights) != core::WatchFilter{};
 }
 
-statemachine::Need first_need_of(const core::WatchFilter& filter) {
+statemachine::Permission first_need_of(const core::WatchFilter& filter) {
     using statemachine::Realm;
-    using Kind = statemachine::Need::Kind;
+    using Kind = statemachine::Permission::Kind;
     constexpr statemachine::Verbs read = statemachine::verb::read;
     if (!filter.keys.empty()) return {Kind::name, Realm::config, read, filter.keys.front()};
     if (!filter.prefixes.empty()) return {Kind::some, Realm::config, read, filter.prefixes.front()};

@@ -13,7 +13,7 @@ core::WatchFilter match_all_filter();
 bool may_read_something(const statemachine::Rights& rights);
 
 // Returns the right to report as missing when the caller may read nothing of the filter.
-statemachine::Need first_need_of(const core::WatchFilter& filter);
+statemachine::Permission first_need_of(const core::WatchFilter& filter);
 
 // Makes the call fail as soon as the readable part of `requested` differs from `part`.
 void bind_to_rights(Call& call, core::WatchFilter requested, const core::WatchFilter& part);

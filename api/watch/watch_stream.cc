@@ -55,7 +55,8 @@ void Stream::start(NewStream given) {
     call_->auth.on_denied = [weak = weak_from_this()](const Problem& problem) {
         if (const auto stream = weak.lock()) stream->end_with(problem);
     };
-    // The book may have changed since its query, and the hub has told only those who were there.
+    // The access state may have changed since its query, and the hub has told only those who were
+    // there.
     if (!is_still_allowed()) return;
     if (!given.first.empty()) send(std::move(given.first));
     if (!gone_) begin();

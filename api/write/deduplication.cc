@@ -12,7 +12,7 @@
 #include "api/resources/resources.h"
 #include "api/write/reauthorisation.h"
 #include "base/hash.h"
-#include "statemachine/deduplication/repeats.h"
+#include "statemachine/client_response.h"
 #include "statemachine/limits.h"
 
 namespace gavel::api {
@@ -92,7 +92,7 @@ void finish_repeated_transaction(const CallPtr& call,
     query(
         call, {.stale = true, .timeout = call->services.options.request_timeout},
         [original, first](const statemachine::Machine& state) {
-            auto over = statemachine::over_since(state, *original, first.outcome);
+            auto over = statemachine::superseding_outcome(state, *original, first.outcome);
             if (!over) return first;
             return core::Executed{.revision = first.revision,
                                   .repeated = true,

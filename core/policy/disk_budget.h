@@ -19,7 +19,7 @@ struct DiskBudget {
         Files log{};
         Files state{};
         bool is_one_volume = true;
-        bool lost_a_file{};  // An open file was removed, so the next start will not find it.
+        bool has_lost_file{};  // An open file was removed, so the next start will not find it.
     };
 
     Space space{};

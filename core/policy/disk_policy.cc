@@ -93,7 +93,7 @@ std::optional<Alarm> alarm_of(DiskState state) {
 
 CoreObservation observe_core(const Core& core) {
     return {.dirty_bytes = core.dirty_bytes(),
-            .dirty_weight = core.dirty_weight(),
+            .unwritten_cost = core.unwritten_cost(),
             .is_behind =
                 !core.serves() || core.replica().known_chosen() > core.replica().chosen_prefix(),
             .has_snapshot = core.snapshot_sink().is_complete()};
@@ -101,7 +101,7 @@ CoreObservation observe_core(const Core& core) {
 
 // The state holds a value up to three times. Pages that are only rewritten have their own reserve.
 std::uint64_t DiskObservation::growth() const {
-    return core ? std::min(core->dirty_bytes, 3 * core->dirty_weight) : 0;
+    return core ? std::min(core->dirty_bytes, 3 * core->unwritten_cost) : 0;
 }
 
 void apply_decision(const DiskDecision& decision, Core& core) {
@@ -122,7 +122,7 @@ DiskTransition DiskPolicy::tick(const DiskObservation& disk) {
 }
 
 DiskState DiskPolicy::next_state(const DiskObservation& disk) const {
-    if (disk.budget.space.lost_a_file) return DiskState::file_removed;
+    if (disk.budget.space.has_lost_file) return DiskState::file_removed;
     if (disk.now < full_until_) return DiskState::full;
     if (disk.waits_for_space())
         return can_go_on_in_log(disk) ? DiskState::full_for_state : DiskState::full;
@@ -162,7 +162,7 @@ bool DiskPolicy::must_hold_back(const DiskObservation& disk) const {
     if (cannot_write()) return true;
     if (!disk.core) return false;
     const bool much_is_unwritten = unwritten_weight(disk) > limits_.unwritten_weight ||
-                                   disk.core->dirty_weight > memory_.for_unwritten() ||
+                                   disk.core->unwritten_cost > memory_.for_unwritten() ||
                                    (disk.core->dirty_bytes > disk.budget.for_a_commit() &&
                                     state_ != DiskState::full_for_state);
     if (much_is_unwritten && !disk.state_is_idle) return true;
@@ -278,7 +278,7 @@ void DiskPolicy::add_to(Status& status, const DiskObservation& disk,
 
 void DiskPolicy::on_core_started(const DiskObservation& disk) {
     inherited_through_ = disk.applied;
-    inherited_weight_ = disk.core->dirty_weight;
+    inherited_weight_ = disk.core->unwritten_cost;
 }
 
 void DiskPolicy::on_peer_start_written(bool found_space, paxos::Tick now) {
@@ -301,7 +301,7 @@ std::uint64_t DiskPolicy::bytes_to_reserve(const DiskObservation& disk) const {
 // leave more to the next start.
 std::uint64_t DiskPolicy::unwritten_weight(const DiskObservation& disk) const {
     const bool commits_inherited = disk.state_is_committing && disk.durable < inherited_through_;
-    return disk.core->dirty_weight + (commits_inherited ? inherited_weight_ : 0);
+    return disk.core->unwritten_cost + (commits_inherited ? inherited_weight_ : 0);
 }
 
 // Only a commit shows how large the state is: an unwritten row may replace one of any size. So the

@@ -28,7 +28,7 @@ std::optional<Alarm> alarm_of(DiskState state);
 // What the policy needs to know of a Core.
 struct CoreObservation {
     std::uint64_t dirty_bytes{};
-    std::uint64_t dirty_weight{};
+    std::uint64_t unwritten_cost{};
     bool is_behind{};     // It hears no leader, or knows of chosen values that it lacks.
     bool has_snapshot{};  // It has fetched a whole snapshot.
     // False only if a state file is corrupt and the snapshot does not fit next to it. The member

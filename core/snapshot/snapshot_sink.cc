@@ -119,7 +119,7 @@ bool SnapshotSink::load(proto::SnapshotChunk& chunk) {
         bytes_ += bytes;
         size_ = {size_.rows + 1, size_.bytes + bytes};
         last_ = row.key;
-        if (had_.adds(row.key)) loading_->load({std::move(row.key), std::move(*value)});
+        if (had_.accept(row.key)) loading_->load({std::move(row.key), std::move(*value)});
     }
     if (chunk.globals.empty()) return true;
     const auto globals = proto::decode_globals(chunk.globals);

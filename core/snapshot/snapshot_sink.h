@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "paxos/types.h"
+#include "proto/legacy/resent_row_filter.h"
 #include "proto/peer_message.h"
-#include "proto/row_order.h"
 #include "statemachine/machine.h"
 
 namespace gavel::core {
@@ -92,7 +92,7 @@ private:
     std::uint64_t refused_wait_ms_ = refused_ms_min;
     std::uint64_t applied_ = 0;
     statemachine::RowKey last_{};
-    proto::RowsHad had_{};
+    proto::ResentRowFilter had_{};
     std::unique_ptr<statemachine::Machine> loading_;
     std::unique_ptr<statemachine::Machine> complete_;
     std::uint64_t bytes_ = 0;

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/complete.h"
+#include "base/exhaustive.h"
 
 namespace gavel::core {
 namespace {
@@ -133,7 +133,7 @@ void WatchSnapshot::read_locks(const Machine& state, const Range& range, Budget&
     static_assert(fields_of<statemachine::LockEvent> == 8);
     Place& next = piece.next;
     // One by one: a lock may have many holders, and is shown whole.
-    const Machine::LockShown all_holders{.holders = SIZE_MAX, .waiters = 0};
+    const statemachine::LockShown all_holders{.holders = SIZE_MAX, .waiters = 0};
     for (;;) {
         const auto found = state.locks(range.text, next.after, 1, all_holders);
         if (found.empty() || (!range.is_prefix && found.front().name != range.text)) break;

@@ -75,7 +75,7 @@ std::optional<ConfigError> AuditLog::check(const std::string& path) {
 AuditLog::AuditLog(std::string path, int file) : path_(std::move(path)), file_(file) {
     if (!path_.empty())
         thread_ = std::thread([this] {
-            name_thread("gaveld-audit");
+            set_thread_name("gaveld-audit");
             run();
         });
 }

@@ -77,7 +77,7 @@ public:
         format_ = format;
         running_ = true;
         thread_ = std::thread([this] {
-            name_thread("gaveld-diary");
+            set_thread_name("gaveld-diary");
             run();
         });
     }

@@ -65,7 +65,7 @@ void Checkpointer::commit_if_much_is_unwritten() {
 bool Checkpointer::has_used_share(std::uint64_t divisor) const {
     const core::Core& running = *member_.core();
     return running.dirty_bytes() >= disk_.room().for_a_commit() / divisor ||
-           running.dirty_weight() >= monitor_.policy().memory().for_unwritten() / divisor;
+           running.unwritten_cost() >= monitor_.policy().memory().for_unwritten() / divisor;
 }
 
 bool Checkpointer::is_space_tight() const {
@@ -83,7 +83,7 @@ void Checkpointer::commit(bool is_urgent) {
     const StateRhythm::Unwritten unwritten{.from = seen.durable,
                                            .to = seen.applied,
                                            .rows = running.dirty_rows(),
-                                           .weight = running.dirty_weight(),
+                                           .weight = running.unwritten_cost(),
                                            .room_is_tight = is_space_tight()};
     const bool is_wanted = is_urgent || repairs || requested_slot_ > seen.durable;
     if (!rhythm_.is_due(unwritten, Clock::now()) && !is_wanted) return;
@@ -122,7 +122,7 @@ bool Checkpointer::leave_to_next_start() {
     if (running == nullptr || monitor_.policy().cannot_write()) return false;
     const std::uint64_t commands = member_.globals().applied - disk_.durable_applied();
     const std::uint64_t committing = disk_.state_bytes_coming() > 0 ? committing_weight_ : 0;
-    return StateRhythm::is_too_much_for_a_stop(commands, committing + running->dirty_weight()) &&
+    return StateRhythm::is_too_much_for_a_stop(commands, committing + running->unwritten_cost()) &&
            disk_.leave_state_behind(running->replica().chosen_prefix());
 }
 

@@ -34,7 +34,7 @@ core::DiskBudget::Space to_budget(const persistence::Space& space) {
     return {.log = {space.log.file_bytes, space.log.free_bytes, space.log.volume_bytes},
             .state = {space.state.file_bytes, space.state.free_bytes, space.state.volume_bytes},
             .is_one_volume = space.is_one_volume,
-            .lost_a_file = space.lost_a_file};
+            .has_lost_file = space.has_lost_file};
 }
 
 class StateSnapshot final : public core::SnapshotReader {
@@ -189,7 +189,7 @@ void Disk::stop_keeping() {
 }
 
 bool Disk::leave_state_behind(paxos::Slot chosen) {
-    if (!state_.is_in_files() || waits_for_room() || volume_.has_lost_the_log()) return false;
+    if (!state_.is_in_files() || waits_for_room() || volume_.has_lost_log()) return false;
     if (state_.damage()) return false;  // The next start could not read it.
     is_state_left_behind_ = true;
     append({paxos::PrefixRecord{chosen}}, {});

@@ -82,17 +82,18 @@ void LocalMember::begin_at(statemachine::Revision base, Disk& disk) {
 }
 
 void LocalMember::start_core(const Disk& disk) {
-    core::Core::Config config{.self = {id()},
-                              .boot = boot_,
-                              .incarnation = identity_.incarnation,
-                              .seed = random_number(),
-                              .protocol = options_.protocol,
-                              .client_address = options_.client_address,
-                              .version = options_.version,
-                              .marked = disk.marked(),
-                              .rises_if_new = !options_.begins_by_clock || globals().applied != 0,
-                              .limits = options_.limits,
-                              .skipped = options_.skipped_slots};
+    core::Core::Config config{
+        .self = {id()},
+        .boot = boot_,
+        .incarnation = identity_.incarnation,
+        .seed = random_number(),
+        .protocol = options_.protocol,
+        .client_address = options_.client_address,
+        .version = options_.version,
+        .marked = disk.marked(),
+        .upgrades_if_new = !options_.begins_by_clock || globals().applied != 0,
+        .limits = options_.limits,
+        .skipped = options_.skipped_slots};
     core_.emplace(std::move(config), std::move(*machine_), durable_, monotonic_now(), wall_now(),
                   std::exchange(replayed_, {}));
     core_->on_log_cut(disk.log().oldest());

@@ -637,7 +637,7 @@ void Node::backup(statemachine::Revision least, std::chrono::milliseconds timeou
     });
 }
 
-void Node::begin_rise() {
+void Node::begin_upgrade() {
     impl_->enter([this] { impl_->requests().begin_upgrade(); });
 }
 

@@ -51,7 +51,7 @@ public:
                 std::function<void(core::Leases)> done) override;
     void hand_over(core::HandOverWish wish, std::chrono::milliseconds timeout,
                    std::function<void(core::HandOverResult)> done) override;
-    void begin_rise() override;
+    void begin_upgrade() override;
     void status(std::function<void(core::Status)> done) override;
     void backup(statemachine::Revision least, std::chrono::milliseconds timeout,
                 std::function<void(core::BackupResult)> done) override;

@@ -12,7 +12,7 @@ core::Lifecycle::Wait RequestDispatcher::startup_wait() const {
     return lifecycle_.wait(
         {.can_write = !monitor_.policy().cannot_write(),
          .has_state = member_.globals().leader_start != 0 && !member_.lacks_state(),
-         .awaits_first_upgrade = running != nullptr && running->awaits_first_rise()});
+         .awaits_first_upgrade = running != nullptr && running->awaits_first_upgrade()});
 }
 
 bool RequestDispatcher::must_queue(std::chrono::milliseconds timeout) const {
@@ -85,7 +85,7 @@ void RequestDispatcher::hand_over(core::HandOverWish wish, std::chrono::millisec
 }
 
 void RequestDispatcher::begin_upgrade() {
-    if (member_.core() != nullptr) member_.core()->begin_rise();
+    if (member_.core() != nullptr) member_.core()->begin_upgrade();
 }
 
 }  // namespace gavel::daemon

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "daemon/log.h"
+#include "daemon/logging/log.h"
 #include "proto/codec.h"
 #include "proto/levels.h"
 

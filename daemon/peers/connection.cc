@@ -30,19 +30,19 @@ Connection::Connection(boost::asio::ip::tcp::socket socket, std::size_t payload_
 }
 
 void Connection::listen_in(std::function<void(bool)> done) {
-    stream_.async_listen_in([self = shared_from_this(), done = std::move(done)](bool is_tls) {
+    stream_.async_detect_tls([self = shared_from_this(), done = std::move(done)](bool is_tls) {
         if (!self->closed_) done(is_tls);
     });
 }
 
 void Connection::shake_hands(std::shared_ptr<const tls::Keyring> keyring, tls::Session::Side side,
                              std::function<void(const std::string&)> done) {
-    stream_.async_shake_hands(std::move(keyring), side, {},
-                              [self = shared_from_this(), done = std::move(done)](
-                                  boost::system::error_code error, std::size_t) {
-                                  if (!self->closed_)
-                                      done(error ? self->stream_.describe(error) : "");
-                              });
+    stream_.async_handshake(std::move(keyring), side, {},
+                            [self = shared_from_this(), done = std::move(done)](
+                                boost::system::error_code error, std::size_t) {
+                                if (!self->closed_)
+                                    done(error ? self->stream_.describe(error) : "");
+                            });
 }
 
 void Connection::start(Events events, std::chrono::milliseconds unacknowledged) {

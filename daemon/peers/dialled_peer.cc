@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "daemon/log.h"
+#include "daemon/logging/log.h"
 #include "proto/codec.h"
 #include "proto/levels.h"
 
@@ -49,9 +49,9 @@ void DialledPeer::dial() {
         {.addresses = std::move(addresses),
          .connect_limit = options_.handshake_timeout,
          .stagger = options_.redial,
-         .again = retired_ ? std::nullopt : std::optional(options_.redial),
-         .decisive = broke_at_,
-         .arrange = [this](std::vector<Address>& numeric) { arrange(numeric); }},
+         .retry_interval = retired_ ? std::nullopt : std::optional(options_.redial),
+         .authoritative = broke_at_,
+         .filter = [this](std::vector<Address>& numeric) { arrange(numeric); }},
         [this](net::DialResult dialled) { shared_from_this()->on_dialled(std::move(dialled)); });
 }
 
@@ -108,7 +108,7 @@ void DialledPeer::shake_hands(tcp::socket socket) {
 
 void DialledPeer::on_shaken(const std::string& trouble) {
     if (trouble.empty()) return say_hello();
-    const bool has_hung_up = connection_->session()->trouble().empty();
+    const bool has_hung_up = connection_->session()->failure_reason().empty();
     if (!retired_) {
         handshake_.complain(
             who(), log::peer_tls_failed,

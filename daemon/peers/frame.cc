@@ -4,8 +4,8 @@
 #include <cstring>
 
 #include "base/crc32c.h"
+#include "base/free_memory.h"
 #include "base/invariant.h"
-#include "base/let_go.h"
 
 namespace gavel::daemon {
 namespace {
@@ -88,7 +88,7 @@ FrameDecoder::FrameDecoder(std::size_t payload_max) : payload_max_(payload_max) 
 std::span<char> FrameDecoder::room() {
     if (begin_ == end_) {
         begin_ = end_ = 0;
-        if (buffer_.size() > idle_buffer_max) let_go_of(buffer_);
+        if (buffer_.size() > idle_buffer_max) free_memory(buffer_);
     }
     if (buffer_.size() - end_ < room_min && begin_ > 0) {
         std::memmove(buffer_.data(), buffer_.data() + begin_, end_ - begin_);

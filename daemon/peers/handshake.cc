@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "daemon/log.h"
+#include "daemon/logging/log.h"
 #include "proto/codec.h"
 
 namespace gavel::daemon {
@@ -34,14 +34,14 @@ std::optional<proto::Refusal> Handshake::doubt_certificate(paxos::MemberId membe
                                                            Connection& from) const {
     tls::Session* session = from.session();
     if (session == nullptr) return std::nullopt;
-    if (!session->is_still_trusted()) return proto::Refusal{session->trouble()};
+    if (!session->is_still_trusted()) return proto::Refusal{session->failure_reason()};
     // A change of the recorded address must not cut a member off: undoing it needs a majority.
     if (from.named_member == member) return std::nullopt;
     // This member may be the one that is behind. It looks again when its state knows more.
-    const RecordedNames recorded = recorded_(member);
+    const MemberNames recorded = recorded_(member);
     const tls::Certificate& shown = *session->certificate();
-    if (const std::string lack = recorded.lack_of(shown); !lack.empty()) {
-        return proto::Refusal{"its certificate for " + shown.called() + ' ' + lack};
+    if (const std::string lack = recorded.describe_mismatch(shown); !lack.empty()) {
+        return proto::Refusal{"its certificate for " + shown.display_name() + ' ' + lack};
     }
     if (!recorded.name.empty()) from.named_member = member;
     return std::nullopt;

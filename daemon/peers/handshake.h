@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "daemon/log_events.h"
+#include "daemon/logging/log_events.h"
 #include "daemon/peers/connection.h"
 #include "daemon/peers/peers.h"
 #include "proto/peer_message.h"
@@ -19,7 +19,7 @@ class Handshake {
 public:
     using Admit = std::function<std::optional<proto::Refusal>(const proto::Hello&)>;
     using PutsOff = std::function<bool(const proto::Hello&, Peers::Verdict)>;
-    using Recorded = std::function<RecordedNames(paxos::MemberId)>;
+    using Recorded = std::function<MemberNames(paxos::MemberId)>;
 
     Handshake(proto::Hello self, std::function<std::uint64_t()> writes, Admit admit,
               PutsOff puts_off, Recorded recorded, std::string initial_cluster)

@@ -6,7 +6,7 @@
 #include <list>
 #include <utility>
 
-#include "daemon/log.h"
+#include "daemon/logging/log.h"
 #include "daemon/peers/accepted_peer.h"
 #include "daemon/peers/dialled_peer.h"
 #include "net/listen.h"

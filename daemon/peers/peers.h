@@ -44,8 +44,8 @@ public:
             return std::vector<Address>();
         };
         PeerTls tls{};
-        std::function<RecordedNames(paxos::MemberId)> recorded = [](paxos::MemberId) {
-            return RecordedNames{};
+        std::function<MemberNames(paxos::MemberId)> recorded = [](paxos::MemberId) {
+            return MemberNames{};
         };
         std::string initial_cluster{};  // Told to members of another cluster.
         OutQueue::Budget budget{};

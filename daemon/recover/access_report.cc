@@ -21,9 +21,9 @@ std::string document_of(const T& record) {
 
 // Join tokens are omitted, because a recovery does not restore them.
 std::map<std::string, std::vector<std::string>> tokens_by_identity(
-    const statemachine::AccessBook& book) {
+    const statemachine::AccessState& access_state) {
     std::map<std::string, std::vector<std::string>> tokens;
-    for (const auto& [id, token] : book.tokens) {
+    for (const auto& [id, token] : access_state.tokens) {
         if (token->invites.empty()) tokens[token->identity].push_back(hex(id));
     }
     return tokens;
@@ -31,23 +31,23 @@ std::map<std::string, std::vector<std::string>> tokens_by_identity(
 
 }  // namespace
 
-std::string access_report_text(const statemachine::AccessBook& book) {
-    if (!book.is_on()) return {};
+std::string access_report_text(const statemachine::AccessState& access_state) {
+    if (!access_state.is_on()) return {};
     std::string text =
         "Access control at that slot is listed below. --access keep restores all of it, including "
         "credentials\nthat were revoked later. After --access reset, only the Unix socket has "
         "access.\n";
-    auto tokens = tokens_by_identity(book);
+    auto tokens = tokens_by_identity(access_state);
     const auto listed = [](const char* what, const std::vector<std::string>& names) {
         return names.empty() ? std::string()
                              : std::string(", ") + what + ' ' + one_line(joined(names));
     };
-    for (const auto& [name, identity] : book.identities) {
+    for (const auto& [name, identity] : access_state.identities) {
         text += "    - identity " + name + listed("policies", identity->policies) +
                 listed("tokens", tokens[name]) + listed("certificates", identity->certificates) +
                 '\n';
     }
-    for (const auto& [name, policy] : book.policies) {
+    for (const auto& [name, policy] : access_state.policies) {
         const auto rules =
             nlohmann::ordered_json::parse(document_of(*policy), nullptr, false)["rules"];
         text += "    - policy " + name + ": " +
@@ -56,15 +56,15 @@ std::string access_report_text(const statemachine::AccessBook& book) {
     return text + '\n';
 }
 
-void add_access_report(const statemachine::AccessBook& book, nlohmann::json& report) {
-    if (!book.is_on()) return;
-    auto tokens = tokens_by_identity(book);
+void add_access_report(const statemachine::AccessState& access_state, nlohmann::json& report) {
+    if (!access_state.is_on()) return;
+    auto tokens = tokens_by_identity(access_state);
     auto& access = report["access"];
     access["policies"] = nlohmann::json::array();
-    for (const auto& [name, policy] : book.policies) {
+    for (const auto& [name, policy] : access_state.policies) {
         access["policies"].push_back(nlohmann::json::parse(document_of(*policy), nullptr, false));
     }
-    for (const auto& [name, identity] : book.identities) {
+    for (const auto& [name, identity] : access_state.identities) {
         auto listed = nlohmann::json::parse(document_of(*identity), nullptr, false);
         listed["tokens"] = tokens[name];
         access["identities"].push_back(std::move(listed));

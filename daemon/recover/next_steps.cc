@@ -34,7 +34,7 @@ std::string tls_options(const std::string& name, bool requires_access) {
 
 }  // namespace
 
-RecoveredAccess recovered_access(const statemachine::AccessBook& old, bool is_kept) {
+RecoveredAccess recovered_access(const statemachine::AccessState& old, bool is_kept) {
     if (!old.is_on()) return RecoveredAccess::off;
     if (!is_kept) return RecoveredAccess::reset;
     return old.is_narrowed() ? RecoveredAccess::restricted : RecoveredAccess::unrestricted;
@@ -50,7 +50,7 @@ std::string shell_quote(const std::string& text) {
 }
 
 std::string create_instructions(const std::string& old_cluster_id,
-                                const statemachine::AccessBook& old) {
+                                const statemachine::AccessState& old) {
     const std::string options =
         "\n    --make-cluster DIRECTORY --peer-address HOST:PORT --accept-loss " + old_cluster_id;
     const std::string text =

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "persistence/identity.h"
-#include "statemachine/access/book.h"
+#include "statemachine/access/access_state.h"
 #include "statemachine/machine.h"
 
 // The commands and options that `gaveld recover` suggests. They are meant to be pasted into a
@@ -19,14 +19,14 @@ enum class RecoveredAccess : std::uint8_t {
     restricted,
     reset,  // Only the Unix socket has access.
 };
-RecoveredAccess recovered_access(const statemachine::AccessBook& old, bool is_kept);
+RecoveredAccess recovered_access(const statemachine::AccessState& old, bool is_kept);
 
 // Quotes the text if a shell would otherwise split or expand it.
 std::string shell_quote(const std::string& text);
 
 // Returns the options that turn an inspection into a recovery.
 std::string create_instructions(const std::string& old_cluster_id,
-                                const statemachine::AccessBook& old);
+                                const statemachine::AccessState& old);
 
 // Describes the new member, and ends with the heading of the next steps.
 std::string created_text(const std::filesystem::path& folder, const persistence::Identity& made,

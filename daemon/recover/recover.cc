@@ -24,7 +24,7 @@
 #include "daemon/startup/bootstrap.h"
 #include "persistence/failure.h"
 #include "persistence/new_member.h"
-#include "statemachine/access/book.h"
+#include "statemachine/access/access_state.h"
 #include "statemachine/refounding.h"
 
 namespace gavel::daemon {

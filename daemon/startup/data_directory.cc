@@ -127,7 +127,7 @@ bool may_reinitialise(const Options& options, const Identity& stored) {
     if (has_corrected_list(options, stored)) return true;
     if (!is_lone_founder(stored) && !options.initial_cluster) return false;
     const auto seen = persistence::inspect_directory(options.data_dir);
-    if (!seen || seen->has_met_others) return false;
+    if (!seen || seen->knows_peers) return false;
     return (!options.join.empty() && !is_founder(options)) || new_identity(options, 0);
 }
 

@@ -139,13 +139,13 @@ bool SpaceReserve::open_file() {
 }
 
 // The caller holds the lock, because blocks that are being reserved appear in neither figure.
-Space::OfFile SpaceReserve::measure() const {
-    const Space::OfFile now = measure_space(folder_, reserved_bytes_);
+Space::FileUsage SpaceReserve::measure() const {
+    const Space::FileUsage now = measure_space(folder_, reserved_bytes_);
     available_with_pending_ = now.free_bytes + now.file_bytes + pending_bytes_;
     return now;
 }
 
-Space::OfFile SpaceReserve::space() const {
+Space::FileUsage SpaceReserve::space() const {
     const std::lock_guard guard(mutex_);
     return measure();
 }
@@ -156,7 +156,7 @@ std::uint64_t SpaceReserve::available_with_pending() const {
 }
 
 std::uint64_t SpaceReserve::available_bytes() const {
-    const Space::OfFile now = space();
+    const Space::FileUsage now = space();
     return now.free_bytes + now.file_bytes;
 }
 

@@ -43,7 +43,7 @@ public:
     // instead of blocking.
     std::uint64_t available_with_pending() const;
     // Measures the reserve and the volume.
-    Space::OfFile space() const;
+    Space::FileUsage space() const;
     // Returns whether recent releases have not helped any write. This happens when inodes or ext4's
     // root-reserved blocks are exhausted.
     bool is_ineffective() const { return wasted_bytes_ >= wasted_bytes_max; }
@@ -54,7 +54,7 @@ private:
     static constexpr std::uint64_t wasted_bytes_max = 4U << 20U;
 
     std::uint64_t free_bytes() const { return measure_space(folder_, 0).free_bytes; }
-    Space::OfFile measure() const;
+    Space::FileUsage measure() const;
     bool release(std::uint64_t bytes);
     bool shrink_to(std::uint64_t bytes);
     void grow_to(std::uint64_t bytes);

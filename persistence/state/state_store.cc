@@ -186,17 +186,17 @@ bool StateStore::cannot_use_its_reserve() const {
     return impl_->backend()->cannot_use_its_reserve();
 }
 
-Space::OfState StateStore::look() const {
+Space::StateUsage StateStore::look() const {
     RowFileBackend& files = *impl_->files;
     const Migration* const migration = impl_->migration.get();
     // The files are measured before the volume, so that a file that is deleted meanwhile is counted
     // twice rather than not at all.
     const std::uint64_t file_bytes =
         files.file_bytes() + (migration != nullptr ? migration->allocated_bytes() : 0);
-    Space::OfState state{.space = files.folder().reserve().space(),
-                         .device = files.folder().device(),
-                         .lost_a_file = files.chain().has_lost_file() ||
-                                        (migration != nullptr && migration->has_lost_file())};
+    Space::StateUsage state{.space = files.folder().reserve().space(),
+                            .device = files.folder().device(),
+                            .has_lost_file = files.chain().has_lost_file() ||
+                                             (migration != nullptr && migration->has_lost_file())};
     state.space.file_bytes += file_bytes;
     return state;
 }

@@ -121,7 +121,7 @@ public:
     bool cannot_use_its_reserve() const;
 
     // These two may take as long as the disk does, and belong to one other thread.
-    Space::OfState look() const;
+    Space::StateUsage look() const;
     // Takes some blocks, so that the member can delete when another program has filled the volume.
     // The state gets no more than `bytes_max` by that. `unwritten_bytes`: what the next commit
     // adds.

@@ -271,9 +271,10 @@ void Member::hold_up(Time lasts) {
 // The core hears nothing while it executes. Small amounts are gathered.
 void Member::pay_for_execution() {
     if (!core_ || disk_.is_healed()) return;
-    const Time lasts = cost_of(core_->dirty_weight() - weight_paid_, around_.settings.execute_mib);
+    const Time lasts =
+        cost_of(core_->unwritten_cost() - weight_paid_, around_.settings.execute_mib);
     if (lasts < millisecond) return;
-    weight_paid_ = core_->dirty_weight();
+    weight_paid_ = core_->unwritten_cost();
     around_.reached.count("execution took its time");
     hold_up(lasts);
 }
@@ -346,8 +347,8 @@ void Member::mark(statemachine::FormatLevel level) {
     around_.observer.on_marked(id_, level);
 }
 
-void Member::begin_rise() {
-    enter([](core::Core& core) { core.begin_rise(); });
+void Member::begin_upgrade() {
+    enter([](core::Core& core) { core.begin_upgrade(); });
 }
 
 // Two transactions, and a crash may come between them or right behind them.

@@ -71,7 +71,7 @@ public:
     void install(statemachine::FormatLevel program) { installed_ = program; }
     // As a newcomer's directory is, before its first start.
     void mark(statemachine::FormatLevel level);
-    void begin_rise();
+    void begin_upgrade();
     // In its state's environment.
     void lack_room(Time lasts) { lacks_room_until_ = around_.schedule.now() + lasts; }
     void begin_shutdown();

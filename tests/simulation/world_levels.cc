@@ -43,7 +43,7 @@ void World::request_finalisation() {
         core::obstacles_to_upgrade(at.core().status(), std::chrono::seconds(2)).empty();
     if (!is_clear && !upgrades_.chance(20)) return;
     reached_.count(is_clear ? "rise asked for" : "rise begun beside an obstacle");
-    at.begin_rise();
+    at.begin_upgrade();
     if (settings_.reconfigure_every == 0) return;
     schedule_.after(upgrades_.below(4 * settings_.tick_ms * millisecond), [this] {
         if (!healed_) reconfigure();
@@ -91,7 +91,8 @@ void World::finish_the_upgrade() {
         one->crash();
         one->start();
     }
-    if (observer_.machine().globals().level == first_level) member(upgrades_.next()).begin_rise();
+    if (observer_.machine().globals().level == first_level)
+        member(upgrades_.next()).begin_upgrade();
 }
 
 bool World::is_finalisation_pending() const {

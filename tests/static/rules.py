@@ -162,7 +162,7 @@ NEVER_ENCODED = {'Row', 'Envelope', 'Refusal'}
 
 
 def counted_fields(texts: Texts) -> Iterator[str]:
-    """The hash, the encoder and the decoder each count the fields of a struct (base/complete.h)."""
+    """The hash, the encoder and the decoder each count the fields of a struct (base/exhaustive.h)."""
     codecs = ''.join(text for name, text in texts.items() if module_of(name) == 'proto')
     for header in ROWS + MESSAGES:
         for struct in sorted(set(re.findall(r'^ *struct (\w+) \{', texts[header], re.M)) - NEVER_ENCODED):

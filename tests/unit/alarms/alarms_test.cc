@@ -7,7 +7,7 @@
 namespace gavel {
 namespace {
 
-// Has a value for each placeholder of the message.
+// Returns an alarm with a value for each placeholder of the message.
 Alarm sample_of(const AlarmDefinition& definition) {
     Alarm alarm = make_alarm_about(definition.scope == AlarmScope::peer ? 3 : 0, definition.code);
     const auto is_used = [&](const std::string& name) {

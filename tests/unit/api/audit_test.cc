@@ -6,14 +6,15 @@ namespace gavel::api {
 namespace {
 
 TEST(AuditSubject, ShowsAChangeOfAllKeysInsteadOfSingleKeys) {
-    using statemachine::Need;
+    using statemachine::Permission;
     using statemachine::Realm;
     namespace verb = statemachine::verb;
-    const Need harmless{Need::Kind::name, Realm::config, verb::write, "a"};
+    const Permission harmless{Permission::Kind::name, Realm::config, verb::write, "a"};
 
-    EXPECT_EQ(audit_subject_of({harmless, {Need::Kind::prefix, Realm::config, verb::write}}),
+    EXPECT_EQ(audit_subject_of({harmless, {Permission::Kind::prefix, Realm::config, verb::write}}),
               "all keys");
-    EXPECT_EQ(audit_subject_of({harmless, {Need::Kind::prefix, Realm::config, verb::read}}), "a");
+    EXPECT_EQ(audit_subject_of({harmless, {Permission::Kind::prefix, Realm::config, verb::read}}),
+              "a");
 }
 
 }  // namespace

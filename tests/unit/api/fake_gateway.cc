@@ -7,8 +7,8 @@
 
 #include "proto/codec.h"
 #include "proto/levels.h"
-#include "statemachine/access/book.h"
-#include "statemachine/deduplication/repeats.h"
+#include "statemachine/access/access_state.h"
+#include "statemachine/client_response.h"
 
 namespace gavel::api::testing {
 
@@ -105,9 +105,9 @@ void FakeGateway::submit(core::Submission submission,
         waiter = {std::move(done), opened};
         return;
     }
-    const auto told = statemachine::told(machine_, submissions.back().command, applied);
+    const auto told = statemachine::client_response(machine_, submissions.back().command, applied);
     done(core::Executed{applied.revision, applied.repeated, told.outcome, told.as_of, applied.got,
-                        told.over});
+                        told.is_superseded});
 }
 
 void FakeGateway::read(core::ReadOptions options, core::Query query) {
@@ -155,12 +155,12 @@ void FakeGateway::hand_over(core::HandOverWish wish, std::chrono::milliseconds,
     done(core::Led{status_.leader_id, status_.ballot});
 }
 
-statemachine::Ptr<statemachine::AccessBook> FakeGateway::access() const {
+statemachine::Ptr<statemachine::AccessState> FakeGateway::access() const {
     const std::lock_guard lock(mutex_);
-    return is_closed ? statemachine::closed_book() : machine_.access();
+    return is_closed ? statemachine::closed_access_state() : machine_.access();
 }
 
-void FakeGateway::begin_rise() {
+void FakeGateway::begin_upgrade() {
     ++rises_begun;
     if (rises) raise_level();
 }
@@ -272,9 +272,9 @@ void FakeGateway::end_waits(const statemachine::LockHeld& held) {
 
 statemachine::Applied FakeGateway::execute(const Entry& entry) {
     const auto slot = machine_.applied() + 1;
-    const auto book = machine_.access();
+    const auto access_state = machine_.access();
     auto applied = machine_.apply(slot, entry);
-    if (machine_.access() != book) {
+    if (machine_.access() != access_state) {
         for (auto& [id, sink] : sinks_) sink(std::make_shared<Changes::element_type>());
     }
     level_ = machine_.globals().level;

@@ -41,7 +41,7 @@ public:
                 std::function<void(core::Leases)> done) override;
     void hand_over(core::HandOverWish wish, std::chrono::milliseconds,
                    std::function<void(core::HandOverResult)> done) override;
-    void begin_rise() override;
+    void begin_upgrade() override;
     void status(std::function<void(core::Status)> done) override;
     void backup(statemachine::Revision least, std::chrono::milliseconds,
                 std::function<void(core::BackupResult)> done) override;
@@ -52,7 +52,7 @@ public:
     core::HistoryId history_id() const override { return history; }
     statemachine::TimeMs time() const override { return now; }
     Schemas schemas() const override;
-    statemachine::Ptr<statemachine::AccessBook> access() const override;
+    statemachine::Ptr<statemachine::AccessState> access() const override;
 
     // What other clients do.
     statemachine::Applied run(statemachine::Command command, statemachine::Caller caller = {});

@@ -44,7 +44,7 @@ TEST(CoreLevels, RisesInANewClusterUnlessAFounderIsOld) {
 
 TEST(CoreLevels, DoesNotRiseByItselfWhereAnOlderProgramTookPartInTheFounding) {
     for (const bool rises : {false, true}) {
-        Core core({.self = {1}, .boot = 1, .rises_if_new = rises},
+        Core core({.self = {1}, .boot = 1, .upgrades_if_new = rises},
                   statemachine::Machine({}, 8, {{.id = 1, .name = "n1"}}), {}, {}, 1);
         core.tick({10}, 11);
         EXPECT_EQ(core.mark_wanted(), rises ? statemachine::newest_level : 1U);

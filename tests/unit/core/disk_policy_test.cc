@@ -31,7 +31,7 @@ protected:
     }
     void set_unwritten(std::uint64_t bytes) {
         disk.core->dirty_bytes = bytes;
-        disk.core->dirty_weight = bytes;
+        disk.core->unwritten_cost = bytes;
     }
     void fill_volume() {
         disk.log_waits_for_space = true;
@@ -179,7 +179,7 @@ TEST_F(DiskPolicyTest, CountsAsFullForFiveSecondsAfterAPeersStartFoundNoSpace) {
 }
 
 TEST_F(DiskPolicyTest, CannotWriteOnceAFileWasRemoved) {
-    disk.budget.space.lost_a_file = true;
+    disk.budget.space.has_lost_file = true;
 
     EXPECT_EQ(tick(), DiskState::file_removed);
     EXPECT_TRUE(policy.cannot_write());
@@ -215,7 +215,7 @@ TEST_F(DiskPolicyTest, CountsReplayedCommandsUntilTheirCommitHasEnded) {
 }
 
 TEST_F(DiskPolicyTest, ReservesSpaceForTheCommitInProgressAndForTheNext) {
-    disk.core = CoreObservation{.dirty_bytes = 9'000, .dirty_weight = 1'000};
+    disk.core = CoreObservation{.dirty_bytes = 9'000, .unwritten_cost = 1'000};
     policy.on_commit_begun(disk);
     set_unwritten(40);
 

@@ -1,4 +1,4 @@
-#include "daemon/bootstrap.h"
+#include "daemon/startup/bootstrap.h"
 
 #include <gmock/gmock.h>
 

@@ -1,4 +1,4 @@
-#include "daemon/complaint.h"
+#include "daemon/logging/complaint.h"
 
 #include <gtest/gtest.h>
 

@@ -103,7 +103,7 @@ TEST_F(LogReplay, LeavesACoreAsIfItHadExecutedEverythingItself) {
     core::Core helped = core_of(std::move(machine), std::move(replayed));
     core::Core alone = core_of(stored(), {});
     EXPECT_EQ(helped.machine().hash(), alone.machine().hash());
-    EXPECT_EQ(helped.dirty_weight(), alone.dirty_weight());
+    EXPECT_EQ(helped.unwritten_cost(), alone.unwritten_cost());
     EXPECT_EQ(helped.dirty_bytes(), alone.dirty_bytes());
     EXPECT_TRUE(unwritten_of(helped) == unwritten_of(alone));
     const proto::MemberReport report = report_of(helped);
@@ -154,14 +154,14 @@ TEST_F(LogReplay, BeginsAtAStateThatNoLeaderHasStartedIn) {
 }
 
 TEST_F(LogReplay, OfNothingButNoOpsStillShowsThatTheClusterIsNotNew) {
-    ASSERT_TRUE(core_of(blank(), {}).awaits_first_rise());
+    ASSERT_TRUE(core_of(blank(), {}).awaits_first_upgrade());
     write({paxos::ChosenRecord{{1}, {}}, paxos::PrefixRecord{{1}}});
     Machine machine = blank();
 
     core::Replayed replayed = replay_log(log, machine, {});
 
     ASSERT_EQ(replayed.slots, 1U);
-    EXPECT_FALSE(core_of(std::move(machine), std::move(replayed)).awaits_first_rise());
+    EXPECT_FALSE(core_of(std::move(machine), std::move(replayed)).awaits_first_upgrade());
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-#include "daemon/log.h"
+#include "daemon/logging/log.h"
 
 #include <fcntl.h>
 #include <gmock/gmock.h>

@@ -12,8 +12,8 @@
 #include <variant>
 #include <vector>
 
-#include "daemon/bootstrap.h"
 #include "daemon/node/node.h"
+#include "daemon/startup/bootstrap.h"
 #include "tests/support/process.h"
 #include "tests/unit/persistence/scratch.h"
 

@@ -8,8 +8,8 @@
 #include <boost/asio/read.hpp>
 #include <boost/asio/write.hpp>
 
-#include "daemon/listening.h"
 #include "daemon/peers/frame.h"
+#include "daemon/startup/listening.h"
 #include "proto/codec.h"
 #include "tests/unit/daemon/peer_pair.h"
 

@@ -899,7 +899,7 @@ TEST(RecoverReport, GivesValidStartCommandsWithAndWithoutTls) {
 }
 
 TEST(RecoverReport, SuggestsTheAccessOptionOnlyIfAccessControlWasEnabled) {
-    EXPECT_THAT(create_instructions("c", *statemachine::closed_book()),
+    EXPECT_THAT(create_instructions("c", *statemachine::closed_access_state()),
                 HasSubstr("--accept-loss c --access keep\n"));
     EXPECT_THAT(create_instructions("c", {}), testing::EndsWith("--accept-loss c\n"));
 }

@@ -15,7 +15,7 @@ TEST(RowOrder, IsThatOfTheKeysWhateverTheyShare) {
     using statemachine::Table;
     Prng prng(1);
     std::set<statemachine::RowKey> keys;
-    core::RowPile pile;
+    core::RowBlocks pile;
     while (keys.size() < 20'000) {
         statemachine::RowKey key{prng.below(2) == 0 ? Table::keys : Table::versions,
                                  std::string(prng.below(9) == 0 ? 500 : prng.below(16), '\0')};
@@ -30,7 +30,7 @@ TEST(RowOrder, IsThatOfTheKeysWhateverTheyShare) {
 
 TEST(RowOrder, LetsTheWriterRestWhileItSorts) {
     Prng prng(1);
-    core::RowPile pile;
+    core::RowBlocks pile;
     for (int row = 0; row < 10'000; ++row)
         pile.push_back({{{}, std::to_string(prng.below(1ULL << 60U))}, {}});
     int rests = 0;

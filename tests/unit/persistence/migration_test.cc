@@ -39,7 +39,7 @@ TEST_F(MigratingState, KeepsRowsMarkAndOriginAndFreesItsTables) {
 
     EXPECT_THAT(names(), ElementsAre("1-1.rows"));
     EXPECT_LT(bytes_of_tables(), 1U << 20U);
-    EXPECT_FALSE(store().look().lost_a_file);
+    EXPECT_FALSE(store().look().has_lost_file);
     commit({{"k2", std::nullopt}});
     expect_model(open());
     EXPECT_EQ(store().replaced(), 1U);

@@ -160,7 +160,7 @@ TEST_F(StateInFiles, KeepsAndCountsWhatASnapshotReads) {
     EXPECT_THAT(names(), ElementsAre("1-1.rows", "1-2.rows")) << "a start after a kill frees it";
     EXPECT_EQ(store().bytes_held(), bytes);
     EXPECT_GT(store().look().space.file_bytes, bytes);
-    EXPECT_FALSE(store().look().lost_a_file);
+    EXPECT_FALSE(store().look().has_lost_file);
     EXPECT_TRUE(read_whole(*snapshot) == before);
     snapshot.reset();
     tidy();
@@ -276,7 +276,7 @@ TEST_F(StateInFiles, RollsBackBeforeAMissingFile) {
     commit({{"b", 1}});
     commit({{"c", 1}});
     std::filesystem::remove(path_of("2-2.rows"));
-    EXPECT_TRUE(store().look().lost_a_file);
+    EXPECT_TRUE(store().look().has_lost_file);
     EXPECT_THAT(load_error(open()), HasSubstr("file before 3-3.rows is missing"));
 
     ASSERT_TRUE(store().go_back(1, 3));
@@ -339,10 +339,10 @@ TEST_F(StateInFiles, MissesAFileWhileItIsMovedAway) {
     commit({{"a", 1}});
 
     std::filesystem::rename(path_of("1-1.rows"), folder.path() / "aside");
-    EXPECT_TRUE(store().look().lost_a_file);
+    EXPECT_TRUE(store().look().has_lost_file);
 
     std::filesystem::rename(folder.path() / "aside", path_of("1-1.rows"));
-    EXPECT_FALSE(store().look().lost_a_file);
+    EXPECT_FALSE(store().look().has_lost_file);
 }
 
 TEST_F(StateInFiles, GivesABackupAfterItsFolderWasRemoved) {
@@ -351,7 +351,7 @@ TEST_F(StateInFiles, GivesABackupAfterItsFolderWasRemoved) {
 
     commit({{"b", 1}});
 
-    EXPECT_TRUE(store().look().lost_a_file);
+    EXPECT_TRUE(store().look().has_lost_file);
     EXPECT_TRUE(read_whole(*store().snapshot().value()) == model);
 }
 

@@ -19,7 +19,7 @@ protected:
     void SetUp() override { set_target(32, 0); }
 
     void set_target(std::uint64_t mib, int minute) {
-        folder.reserve().maintain(mib << 20U, Space::boundless);
+        folder.reserve().maintain(mib << 20U, Space::unlimited);
         folder.reserve().shrink_surplus(began + std::chrono::minutes(minute));
     }
     std::uint64_t mib_on_disk() const {
