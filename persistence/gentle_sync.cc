@@ -1,12 +1,13 @@
 #include "persistence/gentle_sync.h"
 
 #include <dlfcn.h>
-#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
+#include <cstdint>
+
+#include "persistence/state/descriptor.h"
 
 namespace gavel::persistence {
 namespace {
@@ -27,14 +28,6 @@ bool write_in_slices(int file) {
 }
 
 }  // namespace
-
-bool write_slice(int file, std::uint64_t at, std::uint64_t bytes) {
-    constexpr unsigned and_wait =
-        SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
-    return ::sync_file_range(file, static_cast<off_t>(at), static_cast<off_t>(bytes), and_wait) ==
-               0 ||
-           errno == ENOSYS || errno == EPERM || errno == EOPNOTSUPP;
-}
 
 GentleSync::GentleSync() { syncs_gently = true; }
 GentleSync::~GentleSync() { syncs_gently = false; }

@@ -22,6 +22,14 @@ std::uint64_t size_of(const Descriptor& file) {
     return static_cast<std::uint64_t>(info.st_size);
 }
 
+bool write_slice(int file, std::uint64_t at, std::uint64_t bytes) {
+    constexpr unsigned and_wait =
+        SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+    return ::sync_file_range(file, static_cast<off_t>(at), static_cast<off_t>(bytes), and_wait) ==
+               0 ||
+           errno == ENOSYS || errno == EPERM || errno == EOPNOTSUPP;
+}
+
 // A discard takes about 0.6 ms per MiB. After a failure, closing the file frees the rest.
 void free_in_steps(const Descriptor& file) {
     constexpr std::uint64_t step_bytes_min = 2U << 20U;

@@ -24,6 +24,15 @@ private:
 
 std::uint64_t size_of(const Descriptor& file);
 
+// A sync submits all dirty pages of a file at once, and log syncs queue behind them. A large file
+// is therefore written in slices. A log sync then waits for only two of them: one before its write,
+// and one before its flush.
+inline constexpr std::uint64_t slice_bytes = 256U << 10U;
+
+// Writes that range of the file to disk and waits for it. Returns false and sets errno if a write
+// failed. The kernel reports such a failure only once, so a following sync would succeed.
+bool write_slice(int file, std::uint64_t at, std::uint64_t bytes);
+
 // Shrinks a deleted file gradually. On a volume that discards blocks, freeing it at once would
 // delay other syncs until all of it is discarded.
 void free_in_steps(const Descriptor& file);
