@@ -56,6 +56,7 @@ nav:
       - performance.md
   - For contributors:
       - architecture.md
+      - design.md
       - paxos.md
       - model/README.md
       - storage.md

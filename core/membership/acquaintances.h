@@ -21,7 +21,7 @@ enum class Regression : std::uint8_t {
 std::optional<Regression> find_regression(const proto::Acquaintance& known,
                                           const proto::Hello& hello);
 
-// The other members, as this one came to know them (docs/architecture.md, identity). A member is
+// The other members, as this one came to know them (docs/design.md, identity). A member is
 // who it was when it was first met, and it never goes back: one that shows another directory, or an
 // older copy of its own, has forgotten what it promised.
 //

@@ -18,7 +18,7 @@
 namespace gavel::daemon {
 
 // Decides which peers are admitted and believed, and durably records their data directories and
-// runs (docs/architecture.md, "Identity"). Owned by PeerNetwork and used only on the core thread.
+// runs (docs/design.md, "Identity"). Owned by PeerNetwork and used only on the core thread.
 class PeerAdmission {
 public:
     PeerAdmission(const NodeOptions& options, LocalMember& member, const core::Lifecycle& lifecycle,

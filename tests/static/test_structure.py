@@ -13,7 +13,7 @@ VIOLATIONS = [
     ('tests/fuzz/CMakeLists.txt', 'add_library(x ${CMAKE_SOURCE_DIR}/cli/app.cc)', 'compiles cli/app.cc'),
     ('paxos/tally.cc', '#include <thread>', 'is not pure'),
     ('core/membership/roster.h', '#include "api/http.h"', 'is not pure'),
-    ('cli/lock/lease.h', '// See design.md.', 'cites design.md'),
+    ('cli/lock/lease.h', '// See missing.md.', 'cites missing.md'),
     ('README.md', 'See `daemon/core.h`.', 'cites daemon/core.h'),
     ('cli/lock/lease.h', '// So (docs/paxos.md,\n// "Exactly twice").', 'no section'),
     ('cli/lock/lease.h', '// So (S99).', 'no rule'),
