@@ -6,7 +6,7 @@
 
 #include "alarms/alarm.h"
 
-// These functions tell what one member's alarms imply.
+// These functions derive what one member's alarms imply.
 namespace gavel {
 
 inline bool has_alarm(std::span<const Alarm> alarms, AlarmCode code) {

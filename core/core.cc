@@ -43,7 +43,8 @@ void add_lock_losses(const std::vector<statemachine::Event>& events, Turn& turn)
         const auto* lock = std::get_if<statemachine::LockEvent>(&event.body);
         if (lock == nullptr) continue;
         if (lock->is_forced()) turn.forced.push_back(event);
-        if (lock->change == statemachine::LockEvent::Change::expired) turn.lapsed.push_back(*lock);
+        if (lock->change == statemachine::LockEvent::Change::expired)
+            turn.expired_locks.push_back(*lock);
     }
 }
 

@@ -114,7 +114,7 @@ struct Status {
     statemachine::FormatLevel wanted_level{};  // The directory gets this mark next.
     std::uint64_t compared{};  // A majority's state matched this member's up to this slot.
     bool lacks_majority{};     // It reaches no leader, and too few voters for an election.
-    bool is_founding{};        // It waits for the other initial members.
+    bool is_bootstrapping{};   // It waits for the other initial members.
 };
 
 }  // namespace gavel::core

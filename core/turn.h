@@ -90,7 +90,7 @@ struct Turn {
     bool long_command_follows{};  // An expensive command was postponed to the next turn.
     // The leader logs the locks that operators released by force, and those whose sessions expired.
     std::vector<statemachine::Event> forced{};
-    std::vector<statemachine::LockEvent> lapsed{};
+    std::vector<statemachine::LockEvent> expired_locks{};
     std::vector<Answer> answers{};
     std::vector<paxos::LogRead> log_reads{};
     std::map<paxos::MemberId, proto::SnapshotAsk> snapshot_asks{};

@@ -223,7 +223,7 @@ NodeResult open_node(const Options& options, const std::vector<Address>& peer_li
     of_node.peer_listen = peer_listen;
     of_node.peer_tls = {.keyring = tls_manager.for_peers(),
                         .allows_plain = options.tls.peers.mode() != api::TlsMode::require};
-    of_node.on_wires = std::bind_front(&TlsManager::update_members, &tls_manager);
+    of_node.on_peer_encryption = std::bind_front(&TlsManager::update_members, &tls_manager);
     of_node.audit_alarms = options.http.access.alarms;
     of_node.other_alarms = [of_tls = options.http.tls.status,
                             of_audit = options.http.access.alarms] {

@@ -1,4 +1,5 @@
-// Puts without a condition or guard, acquires and releases; of anybody who has a token or nothing.
+// These shortcuts cover acquires, releases, and puts without a condition or guard, if the caller is
+// anonymous or has a token.
 
 #include <cstdint>
 #include <limits>

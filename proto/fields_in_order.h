@@ -9,8 +9,8 @@
 #include <string>
 #include <string_view>
 
-// Fields as protobuf writes them: by rising number, none with its default, no number padded. Not
-// for other rooms.
+// Reads and writes fields in the form that protobuf writes: in ascending order, without default
+// values and without padded numbers. This header is private to proto/.
 namespace gavel::proto {
 
 enum class WireType : std::uint8_t { varint = 0, fixed64 = 1, length = 2 };
@@ -19,7 +19,7 @@ constexpr std::uint32_t tag_of(int field, WireType type) {
     return static_cast<std::uint32_t>(field) * 8 + static_cast<std::uint32_t>(type);
 }
 
-// Reads them where they lie, and stops at anything else. Fields are below 2048.
+// Reads such fields in place, and stops at any other form. Field numbers must be below 2048.
 class FieldsInOrder {
 public:
     explicit FieldsInOrder(std::string_view bytes) : rest_(bytes) {}
@@ -29,7 +29,7 @@ public:
         return enter(tag_of(field, WireType::varint)) ? varint(most) : 0;
     }
 
-    // Empty: it is not there.
+    // Returns an empty view if the field is absent.
     [[gnu::always_inline]] std::string_view text(
         int field, std::size_t bytes_max = std::numeric_limits<std::size_t>::max()) {
         return enter(tag_of(field, WireType::length)) ? take(varint(bytes_max))
@@ -46,7 +46,7 @@ public:
         return value;
     }
 
-    // `read` gets the fields of that message. False: it is not there.
+    // Passes the fields of the nested message to `read`. Returns false if it is absent.
     template <class Read>
     [[gnu::always_inline]] bool message(int field, Read read) {
         FieldsInOrder inner(text(field));
@@ -56,8 +56,8 @@ public:
         return true;
     }
 
-    void demand(bool holds) { is_sound_ = is_sound_ && holds; }
-    bool has_read_all() const { return is_sound_ && rest_.empty(); }
+    void demand(bool holds) { is_valid_ = is_valid_ && holds; }
+    bool has_read_all() const { return is_valid_ && rest_.empty(); }
 
 private:
     std::uint32_t byte(std::size_t at) const { return static_cast<unsigned char>(rest_[at]); }
@@ -73,7 +73,7 @@ private:
 
     [[gnu::always_inline]] std::string_view take(std::uint64_t size) {
         demand(size <= rest_.size());
-        if (!is_sound_) return {};
+        if (!is_valid_) return {};
         const std::string_view taken = rest_.substr(0, size);
         rest_.remove_prefix(size);
         return taken;
@@ -83,7 +83,7 @@ private:
         const bool is_short = !rest_.empty() && byte(0) < 0x80;
         const Varint read = is_short ? Varint{byte(0), 1} : long_varint(rest_);
         if (read.value == 0 || read.value > most) {
-            is_sound_ = false;
+            is_valid_ = false;
             return 0;
         }
         rest_.remove_prefix(read.bytes);
@@ -91,11 +91,12 @@ private:
     }
 
     struct Varint {
-        std::uint64_t value{};  // 0: there is none.
+        std::uint64_t value{};  // This is 0 if the bytes hold no such number.
         std::size_t bytes{};
     };
 
-    // Revisions and times fill six bytes and more. Unrolled, each shift is by a constant.
+    // Revisions and times take six bytes or more. The loop is unrolled so that each shift is
+    // constant.
     [[gnu::noinline]] static Varint long_varint(std::string_view bytes) {
         std::uint64_t value = 0;
 #pragma GCC unroll 10
@@ -111,16 +112,16 @@ private:
     }
 
     std::string_view rest_;
-    bool is_sound_ = true;
+    bool is_valid_ = true;
 };
 
-// Takes them in that order. It only counts their bytes unless it `writes`.
+// Writes fields in the order of the calls. If `writes` is false, it only counts their bytes.
 template <bool writes>
 class FieldWriter {
 public:
-    // `room` has as many bytes as were counted.
-    explicit FieldWriter(char* room = nullptr)
-        : at_(reinterpret_cast<std::uint8_t*>(room)) {}  // NOLINT
+    // `buffer` must have as many bytes as were counted.
+    explicit FieldWriter(char* buffer = nullptr)
+        : at_(reinterpret_cast<std::uint8_t*>(buffer)) {}  // NOLINT
 
     [[gnu::always_inline]] void number(int field, std::uint64_t value) {
         if (value != 0) optional_number(field, value);
@@ -138,13 +139,13 @@ public:
             at_ += text.copy(reinterpret_cast<char*>(at_), text.size());  // NOLINT
         size_ += text.size();
     }
-    // Even a zero.
+    // Writes the field even if it is zero.
     [[gnu::always_inline]] void fixed(int field, std::uint64_t value) {
         varint(tag_of(field, WireType::fixed64));
         if constexpr (writes) at_ = Coded::WriteLittleEndian64ToArray(value, at_);
         size_ += sizeof value;
     }
-    // `put` gives its fields to a FieldWriter.
+    // `put` passes the fields of the nested message to a FieldWriter.
     template <class Put>
     void message(int field, Put put) {
         FieldWriter<false> counted;
@@ -172,7 +173,7 @@ private:
     std::size_t size_{};
 };
 
-// `put` gives the fields of a message to a FieldWriter, and is called twice.
+// `put` passes the fields of a message to a FieldWriter. It is called twice.
 template <class Put>
 void append_fields(std::string& onto, Put put) {
     FieldWriter<false> counted;

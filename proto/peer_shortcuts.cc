@@ -1,4 +1,5 @@
-// The messages that each command and each round of reads need, where the leader alone learns.
+// These shortcuts cover the messages of each command and each read round, when the leader is the
+// only learner.
 
 #include <variant>
 

@@ -1,4 +1,5 @@
-// Keys and their old values, which most of a large state consists of. Few have marks.
+// These shortcuts cover keys and their old values, which make up most of a large state. Few keys
+// have marks.
 
 #include <cstdint>
 #include <memory>
@@ -20,7 +21,7 @@ using statemachine::Ptr;
 
 static_assert(fields_of<KeyValue> == 14 && fields_of<PastVersion> == 3);
 
-// Null: it is something else.
+// Returns null for any other kind of row.
 const KeyValue* unmarked_key_in(const auto& variant) {
     const auto* key = std::get_if<Ptr<KeyValue>>(&variant);
     return key != nullptr && (*key)->marks == statemachine::KeyMarks{} ? key->get() : nullptr;

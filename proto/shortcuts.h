@@ -10,15 +10,15 @@
 #include "statemachine/commands.h"
 #include "statemachine/state.h"
 
-// The two ways behind codec.h; not for other rooms. A shortcut takes only the commonest forms of
-// what every put and every lock needs, and gives none for the rest. It saves the objects of the
-// generated code, which cost five times as much. What it gives is what the schema's way gives.
+// Declares the two implementations behind codec.h; this header is private to proto/. A shortcut
+// handles only the most common forms of puts and lock operations, and declines the rest. It avoids
+// the objects of the generated code, which cost five times as much, and gives the same result.
 namespace gavel::proto {
 
 std::optional<std::string> encode_by_shortcut(const statemachine::Entry& entry);
 std::optional<std::string> encode_by_shortcut(const PeerMessage& message);
 std::optional<std::string> encode_by_shortcut(const statemachine::RowValue& value);
-// False: `into`, which was fresh, holds anything.
+// If these return false, the content of `into` is unspecified. It must be newly constructed.
 bool decode_by_shortcut(std::string_view bytes, statemachine::Entry& into);
 bool decode_by_shortcut(std::string_view bytes, PeerMessage& into);
 bool decode_by_shortcut(std::string_view bytes, statemachine::PastVersion& into);

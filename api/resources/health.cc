@@ -77,7 +77,7 @@ MemberStatus own_member_status(const Call& call, const core::Status& status) {
         member_status_from(view, {status.ready, status.leader_id, status.format_level,
                                   status.compared, status.log_bytes, status.log_bytes_max,
                                   status.state_bytes, status.state_bytes_max, status.alarms});
-    member_status.is_bootstrapping = status.is_founding;
+    member_status.is_bootstrapping = status.is_bootstrapping;
     member_status.key_bytes = status.key_bytes;
     const auto access_state = call.services.gateway.access();
     member_status.access = {

@@ -105,7 +105,7 @@ Response described(const Call& call, const core::Status& status) {
     json.number("newest_level", statemachine::newest_level).number("compared", status.compared);
     json.text("time", format_time(now.count()));
     json.number("boot", status.boot).flag("ready", status.ready);
-    if (status.is_founding) json.flag("founding", true);
+    if (status.is_bootstrapping) json.flag("founding", true);
     json.number("sessions", status.sessions).number("waiting", status.waiting);
     json.number("idempotency_keys", status.idempotency_keys);
     json.number("idempotency_clients", status.idempotency_clients);

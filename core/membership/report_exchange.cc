@@ -71,7 +71,7 @@ void ReportExchange::receive(MemberId from, proto::MemberReport report) {
 }
 
 void ReportExchange::receive(MemberId from, const proto::Standing& standing) {
-    if (!clock_.has_heard(from)) {
+    if (!clock_.has_report_from(from)) {
         // The peer may have missed what this member sent before the peer had a core.
         make_due();
         // This member may become the leader before its next tick.

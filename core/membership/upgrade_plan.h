@@ -9,17 +9,17 @@
 
 namespace gavel::core {
 
-// Why a cluster cannot rise to the newest format level.
+// A reason why a cluster cannot upgrade to the newest format level.
 struct Obstacle {
-    std::string_view code{};  // Stable.
+    std::string_view code{};  // This is stable and part of the API.
     std::string detail{};
     std::string remedy{};
-    statemachine::MemberNumber member{};  // 0: nobody in particular.
-    bool may_pass{};                      // Within a moment, and by itself.
+    statemachine::MemberNumber member{};  // This is 0 if no single member is the cause.
+    bool may_pass{};                      // The obstacle may soon disappear by itself.
 };
 
-// Pure. A member counts only if it reported `within` that time: it may have gone back to its old
-// program since an earlier report, or be on its way there.
+// A member counts as reachable only if its last report is more recent than `within`. After an older
+// report it may have been rolled back, or may be restarting for a rollback.
 std::vector<Obstacle> obstacles_to_upgrade(const Status& status, std::chrono::milliseconds within);
 
 }  // namespace gavel::core

@@ -77,7 +77,7 @@ void Lifecycle::add_startup_to(Status& status, Wait wait, bool is_initial_member
         const bool is_installing = phase_ == Phase::installing;
         status.ready = false;
         status.not_ready_reason = is_leaving() ? "shutting down" : describe_phase(phase_);
-        status.is_founding = is_initial_member && !is_installing && !is_leaving();
+        status.is_bootstrapping = is_initial_member && !is_installing && !is_leaving();
         if (is_installing) status.alarms.push_back(make_alarm(AlarmCode::snapshot_installing));
         for (MemberView& view : status.members)
             view.needs_snapshot = is_installing && view.member.id == status.member_id;

@@ -13,41 +13,45 @@
 
 namespace gavel::core {
 
-// The places in queues that are to go when no request for them is open (AcquireLock::leave_after).
-// Pure; every member has all of them.
+// Finds the waiters that must leave their lock's queue because no request for them is open
+// (AcquireLock::leave_after). Every member tracks all of them. Owned by LockWaits and used only on
+// the core thread.
 class AbandonedWaits {
 public:
-    // A waiter's row was written, or is gone.
+    // Records that a waiter's row was written.
     void track(const statemachine::Ptr<statemachine::Waiter>& waiter);
-    // A request for the place is open now. A repeat writes no row, and may be gone by the next
-    // look.
+    // Records that a request for the place is open. A retry writes no row, and may end before the
+    // next check.
     void on_request(statemachine::Revision place);
     void forget(statemachine::Revision place) { places_.erase(place); }
 
-    // An acquire that waits has arrived at this member. It may be a retry for any place, and only
-    // its execution shows for which. Until then, the time after its arrival counts as no absence.
+    // Records that a waiting acquire has arrived at this member. It may be a retry for any place,
+    // and only its execution shows for which. Until then, the time after its arrival does not count
+    // as an absence.
     void on_arrived(std::uint64_t ticket, paxos::Tick now) { unexecuted_.emplace(ticket, now); }
-    // Both do nothing for another ticket. After a drop the place stays unknown, so all absences
-    // start again.
+    // Both ignore an unknown ticket. The place of a dropped acquire remains unknown, so a drop
+    // restarts the timers of all absences.
     void on_resolved(std::uint64_t ticket) { unexecuted_.erase(ticket); }
     void on_dropped(std::uint64_t ticket, paxos::Tick now);
 
-    // Since when nobody has asked for that place. None: somebody does, or this member cannot tell.
-    using Unasked = std::function<std::optional<paxos::Tick>(const statemachine::Waiter&)>;
-    // Each comes again after a second, for the command may be lost.
-    std::vector<statemachine::LeaveQueue> due(paxos::Tick now, const Unasked& unasked);
+    // Returns since when no request for the waiter has been open. Returns none if one is open, or
+    // if this member does not know.
+    using AbsentSince = std::function<std::optional<paxos::Tick>(const statemachine::Waiter&)>;
+    // Returns the commands to submit. Each is repeated after a second, because it may be lost.
+    std::vector<statemachine::LeaveQueue> due(paxos::Tick now, const AbsentSince& absent_since);
     bool empty() const { return places_.empty(); }
 
 private:
     struct Place {
         statemachine::Ptr<statemachine::Waiter> waiter{};
-        std::optional<paxos::Tick> unasked_since{};
-        paxos::Tick quiet_until{};
+        std::optional<paxos::Tick> absent_since{};
+        paxos::Tick retry_at{};
     };
     std::map<statemachine::Revision, Place> places_;
-    std::map<std::uint64_t, paxos::Tick> unexecuted_;  // Arrival times, by ticket.
-    paxos::Tick looked_at_{};
-    paxos::Tick looking_since_{};  // Since then this member has neither paused nor dropped a wait.
+    std::map<std::uint64_t, paxos::Tick> unexecuted_;  // Maps tickets to arrival times.
+    paxos::Tick checked_at_{};
+    paxos::Tick
+        observing_since_{};  // Since then, this member has neither paused nor dropped a wait.
 };
 
 }  // namespace gavel::core

@@ -6,16 +6,18 @@
 namespace gavel::core {
 namespace {
 
-constexpr std::uint64_t company_ms = 1'000;
-constexpr std::uint64_t ms_per_light = 100;  // More than ten a second are many.
-constexpr std::uint64_t rest_ms_max = 200;
-constexpr std::uint64_t rests_beside_many = 3;
+constexpr std::uint64_t cheap_window_ms = 1'000;
+// More than ten cheap commands a second count as frequent.
+constexpr std::uint64_t ms_per_cheap_command = 100;
+constexpr std::uint64_t pause_ms_max = 200;
+constexpr std::uint64_t busy_pause_factor = 3;
 
 }  // namespace
 
 void AdmissionQueue::on_cheap_command(paxos::Tick now) {
-    has_company_until_ = now + company_ms;
-    light_until_ = std::min(std::max(light_until_, now) + ms_per_light, now + 2 * company_ms);
+    cheap_active_until_ = now + cheap_window_ms;
+    cheap_credit_until_ = std::min(std::max(cheap_credit_until_, now) + ms_per_cheap_command,
+                                   now + 2 * cheap_window_ms);
 }
 
 AdmissionQueue::Refused AdmissionQueue::hold(std::uint64_t cost, Held held) {
@@ -26,11 +28,11 @@ AdmissionQueue::Refused AdmissionQueue::hold(std::uint64_t cost, Held held) {
 }
 
 std::optional<AdmissionQueue::Held> AdmissionQueue::admit_next(paxos::Tick now) {
-    const std::uint64_t room = limits_.under_way * (now < has_company_until_ ? 1 : 4);
+    const std::uint64_t budget = limits_.in_flight * (now < cheap_active_until_ ? 1 : 4);
     if (waiting_.empty()) return std::nullopt;
-    // A trickle of commands keeps the room from ever being empty. So a command of any cost goes
-    // while three quarters are free.
-    if (cost_ > room / 4 && cost_ + waiting_.first().weight > room) return std::nullopt;
+    // With a trickle of small commands, the cost in flight never reaches zero. A command of any
+    // cost is therefore admitted while three quarters of the budget are free.
+    if (cost_ > budget / 4 && cost_ + waiting_.first().weight > budget) return std::nullopt;
     auto [cost, held] = waiting_.take_first();
     cost_ += cost;
     in_flight_[held.ticket] = {cost, now,
@@ -42,34 +44,35 @@ std::optional<AdmissionQueue::Held> AdmissionQueue::admit_next(paxos::Tick now) 
 void AdmissionQueue::on_done(std::uint64_t ticket, paxos::Tick now) {
     const auto admitted = in_flight_.extract(ticket);
     if (admitted.empty()) return;
-    if (now < has_company_until_) {
+    if (now < cheap_active_until_) {
         done_.push_back(admitted.mapped());
     } else {
         cost_ -= admitted.mapped().cost;
     }
 }
 
-// Beside light commands each heavy one is followed by a rest as long as it took. Its answer needs
-// only the journals of a majority: the slowest member, the log's tables and the states catch up
-// meanwhile. Many light commands would meet every stall of a disk, so the disks get more time then.
-// A pause never exceeds a quarter of the request timeout.
+// While cheap commands are running, each expensive one is followed by a pause as long as it took.
+// Its response needs only the journals of a majority, so the pause lets the slowest member, the
+// log's tables and the states catch up. Frequent cheap commands would be hit by every disk stall,
+// so the pause is longer then. It never exceeds a quarter of the request timeout.
 void AdmissionQueue::tick(paxos::Tick now) {
-    const std::uint64_t rests = light_until_ > now + company_ms ? rests_beside_many : 1;
+    const std::uint64_t factor =
+        cheap_credit_until_ > now + cheap_window_ms ? busy_pause_factor : 1;
     for (const Admitted& admitted : std::exchange(done_, {})) {
-        const std::uint64_t rest = rests * std::min(now - admitted.since, rest_ms_max);
-        resting_.emplace(now + std::min(rest, admitted.rest_max), admitted.cost);
+        const std::uint64_t pause = factor * std::min(now - admitted.since, pause_ms_max);
+        paused_.emplace(now + std::min(pause, admitted.pause_max), admitted.cost);
     }
-    for (; !resting_.empty() && resting_.begin()->first <= now; resting_.erase(resting_.begin())) {
-        cost_ -= resting_.begin()->second;
+    for (; !paused_.empty() && paused_.begin()->first <= now; paused_.erase(paused_.begin())) {
+        cost_ -= paused_.begin()->second;
     }
 }
 
 AdmissionQueue::Refused AdmissionQueue::expire(paxos::Tick now, bool all) {
     Refused refused;
     waiting_.erase_if([&](const Held& held) {
-        const bool goes = all || held.is_over(now);
-        if (goes) refused.push_back(held.ticket);
-        return goes;
+        const bool is_rejected = all || held.is_expired(now);
+        if (is_rejected) refused.push_back(held.ticket);
+        return is_rejected;
     });
     return refused;
 }

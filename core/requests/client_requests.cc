@@ -15,8 +15,8 @@ constexpr std::uint64_t resend_after_ms = 1'000;
 }  // namespace
 
 void ClientRequests::submit(std::uint64_t ticket, Submission&& submission) {
-    auto lines = waits_.on_arrival(ticket, submission.command);
-    const bool must_queue = !lines.empty();
+    auto lanes = waits_.on_arrival(ticket, submission.command);
+    const bool must_queue = !lanes.empty();
     std::uint64_t cost = cost_of(submission.command, context_.machine, submission.caller);
     if (!must_queue) {
         if (!admission_.is_expensive(cost)) return start(ticket, std::move(submission));
@@ -25,7 +25,7 @@ void ClientRequests::submit(std::uint64_t ticket, Submission&& submission) {
     }
     AdmissionQueue::Held held{ticket, std::move(submission), context_.now};
     const auto refused = must_queue
-                             ? waits_.admission().hold(std::move(lines), cost, std::move(held))
+                             ? waits_.admission().hold(std::move(lanes), cost, std::move(held))
                              : admission_.hold(cost, std::move(held));
     for (const auto one : refused) fail(one, Failure::Kind::overloaded);
     admit_queued();

@@ -11,33 +11,34 @@ namespace {
 
 using namespace statemachine;  // NOLINT(google-build-using-namespace)
 
-// Beyond this nothing is counted: the command goes alone in any case.
+// Counting stops here, because a command of this cost is admitted alone in any case.
 constexpr std::uint64_t cost_max = value_bytes_max;
 constexpr std::uint64_t name_cost = 512;
 constexpr std::size_t names_counted = cost_max / name_cost;
-// One wait is cheap, but those of a crowd come together. With other claims a search may follow.
-constexpr std::size_t crowd = 64;
+// A single wait is cheap, but the waits for a contended lock arrive in bursts. If the session holds
+// or awaits other locks, a deadlock search may follow.
+constexpr std::size_t contention_min = 64;
 constexpr std::uint64_t wait_cost = 8U << 10U;
 constexpr std::uint64_t search_cost_min = 128U << 10U;
-constexpr std::uint64_t search_cost_max = 512U << 10U;  // A search gives up.
+constexpr std::uint64_t search_cost_max = 512U << 10U;  // The search itself is bounded.
 
-// Each lock keeps a copy of the metadata, and each wait one of its caller. Those of one lock are
-// never heavy.
+// Each lock stores a copy of the metadata, and each wait a copy of its caller. The copies for a
+// single lock are never expensive.
 std::uint64_t copies_cost(const AcquireLocks& several, std::size_t caller_bytes) {
-    constexpr std::uint64_t heavy = 8U << 10U;
+    constexpr std::uint64_t expensive = 8U << 10U;
     const std::uint64_t bytes = several.locks.size() * (several.details.metadata.size() +
                                                         (several.wait > 0 ? caller_bytes : 0));
-    return bytes >= heavy ? bytes : 0;
+    return bytes >= expensive ? bytes : 0;
 }
 
-std::size_t crowd_at(const std::string& lock, const Machine& state) {
+std::size_t contenders_for(const std::string& lock, const Machine& state) {
     const auto view = state.lock(lock, {.holders = 0, .waiters = 0});
     return view ? view->queue_length + view->holder_count : 0;
 }
 
 struct CostEstimator {
     const Machine& state;
-    bool expects_a_crowd{};
+    bool assumes_contention{};
     std::size_t caller_bytes{};
 
     std::uint64_t operator()(const PutKey& put) const { return put.value.size(); }
@@ -78,9 +79,9 @@ struct CostEstimator {
     }
     std::uint64_t operator()(const ChangeAccess&) const { return access_state_copy(); }
     std::uint64_t operator()(const NoteTokenUses&) const { return access_state_copy(); }
-    // A get is light, too: its value is shared, not copied.
-    template <class Light>
-    std::uint64_t operator()(const Light&) const {
+    // All other commands are cheap. That includes a get, whose value is shared and not copied.
+    template <class Cheap>
+    std::uint64_t operator()(const Cheap&) const {
         return 0;
     }
 
@@ -110,8 +111,8 @@ struct CostEstimator {
     }
 
     std::uint64_t waiting(const std::string& name, SessionId session) const {
-        const std::size_t ahead = crowd_at(name, state);
-        if (!expects_a_crowd && ahead < crowd) return 0;
+        const std::size_t ahead = contenders_for(name, state);
+        if (!assumes_contention && ahead < contention_min) return 0;
         const bool has_claims =
             state.held_count_of(session) + state.waited_for_count_of(session) > 0;
         if (!has_claims || state.place(name, session) != 0) return wait_cost;
@@ -121,8 +122,8 @@ struct CostEstimator {
 
 }  // namespace
 
-bool is_contended(const std::string& lock, const Machine& state, std::size_t coming) {
-    return coming + crowd_at(lock, state) >= crowd;
+bool is_contended(const std::string& lock, const Machine& state, std::size_t in_flight) {
+    return in_flight + contenders_for(lock, state) >= contention_min;
 }
 
 bool is_bulky_acquire(const Command& command) {

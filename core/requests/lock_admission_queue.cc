@@ -7,13 +7,13 @@
 namespace gavel::core {
 namespace {
 
-struct LocksAsked {
+struct RequestedLocks {
     statemachine::SessionId session{};
     bool waits{};
-    std::vector<const std::string*> names{};  // None: it is no acquire and no release.
+    std::vector<const std::string*> names{};  // This is empty unless it is an acquire or a release.
 };
 
-LocksAsked locks_asked_by(const statemachine::Command& command) {
+RequestedLocks requested_locks(const statemachine::Command& command) {
     if (const auto* one = std::get_if<statemachine::AcquireLock>(&command)) {
         return {one->session, one->wait > 0, {&one->name}};
     }
@@ -22,9 +22,9 @@ LocksAsked locks_asked_by(const statemachine::Command& command) {
     }
     const auto* several = std::get_if<statemachine::AcquireLocks>(&command);
     if (several == nullptr) return {};
-    LocksAsked asked{several->session, several->wait > 0};
-    for (const auto& one : several->locks) asked.names.push_back(&one.name);
-    return asked;
+    RequestedLocks requested{several->session, several->wait > 0};
+    for (const auto& one : several->locks) requested.names.push_back(&one.name);
+    return requested;
 }
 
 bool is_release(const statemachine::Command& command) {
@@ -33,94 +33,97 @@ bool is_release(const statemachine::Command& command) {
 
 }  // namespace
 
-LockAdmissionQueue::Lines LockAdmissionQueue::lines_for(const statemachine::Command& command,
+LockAdmissionQueue::Lanes LockAdmissionQueue::lanes_for(const statemachine::Command& command,
                                                         const statemachine::Machine& state) const {
-    const LocksAsked asked = locks_asked_by(command);
-    if (!asked.waits && lines_.empty()) return {};
-    Lines lines;
-    bool lines_up = false;
-    for (const auto* name : asked.names) {
-        const auto own = asked_.find({asked.session, *name});
-        const bool follows_its_own = own != asked_.end();
-        const bool asks_again = follows_its_own ? own->second.line.asks_again
-                                                : state.place(*name, asked.session) != 0 ||
-                                                      state.holder(*name, asked.session) != nullptr;
-        const auto line = lines_.find(lines.emplace_back(Line{*name, asks_again}));
-        const bool follows_others = line != lines_.end() && !is_release(command) &&
-                                    (asked.waits || line->second.for_this_lock > 0);
-        const bool is_reason = follows_its_own || follows_others ||
-                               (asked.waits && is_contended(*name, state, coming_for(*name)));
-        if (is_reason && !std::exchange(lines_up, true)) std::swap(lines.front(), lines.back());
+    const RequestedLocks requested = requested_locks(command);
+    if (!requested.waits && lanes_.empty()) return {};
+    Lanes lanes;
+    bool must_queue = false;
+    for (const auto* name : requested.names) {
+        const auto own = session_lanes_.find({requested.session, *name});
+        const bool follows_own_session = own != session_lanes_.end();
+        const bool has_claim = follows_own_session
+                                   ? own->second.lane.has_claim
+                                   : state.place(*name, requested.session) != 0 ||
+                                         state.holder(*name, requested.session) != nullptr;
+        const auto lane = lanes_.find(lanes.emplace_back(Lane{*name, has_claim}));
+        const bool follows_others = lane != lanes_.end() && !is_release(command) &&
+                                    (requested.waits || lane->second.primary_count > 0);
+        const bool is_reason =
+            follows_own_session || follows_others ||
+            (requested.waits && is_contended(*name, state, bypassing_waits(*name)));
+        if (is_reason && !std::exchange(must_queue, true)) std::swap(lanes.front(), lanes.back());
     }
-    if (!lines_up) lines.clear();
-    return lines;
+    if (!must_queue) lanes.clear();
+    return lanes;
 }
 
-void LockAdmissionQueue::pass_by(std::uint64_t ticket, const statemachine::Command& command) {
-    const LocksAsked asked = locks_asked_by(command);
-    if (!asked.waits) return;
-    for (const auto* name : asked.names) {
-        const auto coming = coming_.try_emplace(*name).first;
-        ++coming->second;
-        passing_.emplace(ticket, coming);
+void LockAdmissionQueue::record_bypass(std::uint64_t ticket, const statemachine::Command& command) {
+    const RequestedLocks requested = requested_locks(command);
+    if (!requested.waits) return;
+    for (const auto* name : requested.names) {
+        const auto entry = bypass_counts_.try_emplace(*name).first;
+        ++entry->second;
+        bypassing_.emplace(ticket, entry);
     }
 }
 
-std::size_t LockAdmissionQueue::coming_for(const std::string& lock) const {
-    const auto coming = coming_.find(lock);
-    return coming == coming_.end() ? 0 : coming->second;
+std::size_t LockAdmissionQueue::bypassing_waits(const std::string& lock) const {
+    const auto entry = bypass_counts_.find(lock);
+    return entry == bypass_counts_.end() ? 0 : entry->second;
 }
 
-AdmissionQueue::Refused LockAdmissionQueue::hold(Lines lines, std::uint64_t cost,
+AdmissionQueue::Refused LockAdmissionQueue::hold(Lanes lanes, std::uint64_t cost,
                                                  AdmissionQueue::Held held) {
-    const auto is_full = [this](const Line& line) {
-        const auto present = lines_.find(line);
-        return present != lines_.end() && present->second.numbers.size() >= limits_.waiting;
+    const auto is_full = [this](const Lane& lane) {
+        const auto present = lanes_.find(lane);
+        return present != lanes_.end() && present->second.numbers.size() >= limits_.waiting;
     };
     const auto& command = held.submission.command;
-    if (!is_release(command) && std::ranges::any_of(lines, is_full)) return {held.ticket};
+    if (!is_release(command) && std::ranges::any_of(lanes, is_full)) return {held.ticket};
     const Number number = ++last_number_;
     Waiting& one = waiting_[number];
-    one.session = locks_asked_by(command).session;
+    one.session = requested_locks(command).session;
     one.cost = cost;
     one.held = std::move(held);
-    for (Line& line : lines) {
-        Standing& standing = lines_[line];
-        if (!standing.numbers.insert(number).second) continue;  // It names the lock twice.
-        if (standing.numbers.size() > 1) ++one.behind;
-        if (one.lines.empty()) ++standing.for_this_lock;
+    for (Lane& lane : lanes) {
+        LaneState& lane_state = lanes_[lane];
+        if (!lane_state.numbers.insert(number).second)
+            continue;  // The command names the lock twice.
+        if (lane_state.numbers.size() > 1) ++one.blocked_lanes;
+        if (one.lanes.empty()) ++lane_state.primary_count;
         if (one.session != 0) {
-            Asked& own = asked_[{one.session, line.lock}];
-            own = {line, own.times + 1};
+            SessionLane& own = session_lanes_[{one.session, lane.lock}];
+            own = {lane, own.commands + 1};
         }
-        one.lines.push_back(std::move(line));
+        one.lanes.push_back(std::move(lane));
     }
-    if (one.behind == 0) make_ready(number);
+    if (one.blocked_lanes == 0) make_ready(number);
     return {};
 }
 
 void LockAdmissionQueue::make_ready(Number number) {
     const Waiting& one = waiting_.at(number);
     if (one.cost == 0) {
-        costless_.insert(number);
+        ready_without_cost_.insert(number);
     } else {
-        ready_.emplace(one.lines.front(), number);
+        ready_.emplace(one.lanes.front(), number);
     }
 }
 
-std::optional<LockAdmissionQueue::Number> LockAdmissionQueue::next_turn() {
-    if (!costless_.empty()) return *costless_.begin();
+std::optional<LockAdmissionQueue::Number> LockAdmissionQueue::select_next() {
+    if (!ready_without_cost_.empty()) return *ready_without_cost_.begin();
     if (ready_.empty()) return std::nullopt;
     auto next = ready_.upper_bound(served_last_);
     if (next == ready_.end()) next = ready_.begin();
     const std::uint64_t cost = waiting_.at(next->second).cost;
-    if (cost_ > 0 && cost_ + cost > limits_.under_way) return std::nullopt;
+    if (cost_ > 0 && cost_ + cost > limits_.in_flight) return std::nullopt;
     served_last_ = next->first;
     return next->second;
 }
 
 std::optional<AdmissionQueue::Held> LockAdmissionQueue::admit_next(paxos::Tick now) {
-    const auto number = next_turn();
+    const auto number = select_next();
     if (!number) return std::nullopt;
     Waiting one = take(*number);
     cost_ += one.cost;
@@ -132,17 +135,17 @@ std::optional<AdmissionQueue::Held> LockAdmissionQueue::admit_next(paxos::Tick n
 void LockAdmissionQueue::on_done(std::uint64_t ticket) {
     const auto admitted = in_flight_.extract(ticket);
     if (!admitted.empty()) cost_ -= admitted.mapped();
-    while (const auto passed = passing_.extract(ticket)) {
-        if (--passed.mapped()->second == 0) coming_.erase(passed.mapped());
+    while (const auto bypassed = bypassing_.extract(ticket)) {
+        if (--bypassed.mapped()->second == 0) bypass_counts_.erase(bypassed.mapped());
     }
 }
 
 AdmissionQueue::Refused LockAdmissionQueue::expire(paxos::Tick now, bool all) {
     AdmissionQueue::Refused refused;
-    // What a release waits behind is older, and so over by the time that it would be.
+    // A release never expires. The commands ahead of it are older, so they expire before it would.
     for (auto next = waiting_.begin(); next != waiting_.end();) {
         const auto& [number, one] = *next++;
-        if (all || (!is_release(one.held.submission.command) && one.held.is_over(now))) {
+        if (all || (!is_release(one.held.submission.command) && one.held.is_expired(now))) {
             refused.push_back(take(number).held.ticket);
         }
     }
@@ -151,20 +154,20 @@ AdmissionQueue::Refused LockAdmissionQueue::expire(paxos::Tick now, bool all) {
 
 LockAdmissionQueue::Waiting LockAdmissionQueue::take(Number number) {
     Waiting one = std::move(waiting_.extract(number).mapped());
-    if (one.behind == 0) ready_.erase(one.lines.front());
-    costless_.erase(number);
-    --lines_.at(one.lines.front()).for_this_lock;
-    for (const Line& line : one.lines) {
-        auto& numbers = lines_.at(line).numbers;
+    if (one.blocked_lanes == 0) ready_.erase(one.lanes.front());
+    ready_without_cost_.erase(number);
+    --lanes_.at(one.lanes.front()).primary_count;
+    for (const Lane& lane : one.lanes) {
+        auto& numbers = lanes_.at(lane).numbers;
         const bool was_first = *numbers.begin() == number;
         numbers.erase(number);
         if (numbers.empty()) {
-            lines_.erase(line);
-        } else if (was_first && --waiting_.at(*numbers.begin()).behind == 0) {
+            lanes_.erase(lane);
+        } else if (was_first && --waiting_.at(*numbers.begin()).blocked_lanes == 0) {
             make_ready(*numbers.begin());
         }
-        const auto own = asked_.find({one.session, line.lock});
-        if (own != asked_.end() && --own->second.times == 0) asked_.erase(own);
+        const auto own = session_lanes_.find({one.session, lane.lock});
+        if (own != session_lanes_.end() && --own->second.commands == 0) session_lanes_.erase(own);
     }
     return one;
 }

@@ -14,78 +14,85 @@
 
 namespace gavel::core {
 
-// Lets the waits for crowded locks go a few at a time, as the AdmissionQueue does with other heavy
-// commands. Their order decides who gets a lock, so a command stands in a line of each lock that it
-// names, and goes when it is the first of them all. The lines take turns.
+// Admits the waits for contended locks a few at a time, as AdmissionQueue does for other expensive
+// commands. Their order decides who gets a lock, so a command joins a lane for each lock that it
+// names, and is admitted when it is first in all of them. The lanes are served round robin. Owned
+// by LockWaits and used only on the core thread.
 class LockAdmissionQueue {
 public:
     struct Limits {
-        std::uint64_t under_way = 1U << 20U;  // Of costs (core/requests/cost.h), from all lines.
-        std::size_t waiting = 16'384;         // Acquires in one line.
+        // This limits the cost (core/requests/cost.h) of all lanes together.
+        std::uint64_t in_flight = 1U << 20U;
+        std::size_t waiting = 16'384;  // This limits the acquires in one lane.
     };
-    struct Line {
+    struct Lane {
         std::string lock{};
-        bool asks_again{};  // It holds the lock or has a place, and need not wait for newcomers.
+        // Sessions that hold the lock or have a place need not wait behind new ones.
+        bool has_claim{};
 
-        bool operator<(const Line& other) const {
-            return std::tie(lock, asks_again) < std::tie(other.lock, other.asks_again);
+        bool operator<(const Lane& other) const {
+            return std::tie(lock, has_claim) < std::tie(other.lock, other.has_claim);
         }
     };
-    using Lines = std::vector<Line>;  // The first is the reason to line up.
+    using Lanes = std::vector<Lane>;  // The first lane is the reason why the command is queued.
 
     explicit LockAdmissionQueue(Limits limits) : limits_(limits) {}
 
-    // Empty: it passes by. A release lines up only behind a command of its own session.
-    Lines lines_for(const statemachine::Command& command, const statemachine::Machine& state) const;
+    // Returns no lanes if the command bypasses the queue. A release is queued only behind a command
+    // of its own session.
+    Lanes lanes_for(const statemachine::Command& command, const statemachine::Machine& state) const;
 
-    // It goes without a line. Until on_done() a wait counts among the crowd of its locks, since the
-    // state shows a burst only when all of it has passed.
-    void pass_by(std::uint64_t ticket, const statemachine::Command& command);
+    // Records a command that bypasses the queue. Until on_done(), a wait counts towards the
+    // contention of its locks, because the state shows a burst only after all of it has passed.
+    void record_bypass(std::uint64_t ticket, const statemachine::Command& command);
 
-    // These four are as those of the AdmissionQueue. A release is never refused.
-    AdmissionQueue::Refused hold(Lines lines, std::uint64_t cost, AdmissionQueue::Held held);
+    // These four work like those of AdmissionQueue, but a release is never rejected.
+    AdmissionQueue::Refused hold(Lanes lanes, std::uint64_t cost, AdmissionQueue::Held held);
     std::optional<AdmissionQueue::Held> admit_next(paxos::Tick now);
     void on_done(std::uint64_t ticket);
     AdmissionQueue::Refused expire(paxos::Tick now, bool all);
 
 private:
-    using Number = std::uint64_t;  // In the order of arrival.
+    using Number = std::uint64_t;  // Commands are numbered in the order of arrival.
     struct Waiting {
         std::uint64_t cost{};
         AdmissionQueue::Held held{};
         statemachine::SessionId session{};
-        Lines lines{};
-        std::size_t behind{};  // In so many of them it is not the first.
+        Lanes lanes{};
+        std::size_t blocked_lanes{};  // Counts the lanes in which it is not first.
     };
-    struct Standing {
+    struct LaneState {
         std::set<Number> numbers{};
-        std::size_t for_this_lock{};  // The others only name it beside a crowded one.
+        // The others are queued because of another lock that they name.
+        std::size_t primary_count{};
     };
-    struct Asked {
-        Line line{};
-        std::size_t times{};
+    struct SessionLane {
+        Lane lane{};
+        std::size_t commands{};
     };
-    using Coming = std::map<std::string, std::size_t>;  // Waits that passed by, of each lock.
+    // Counts the bypassing waits of each lock.
+    using BypassCounts = std::map<std::string, std::size_t>;
 
-    std::size_t coming_for(const std::string& lock) const;
+    std::size_t bypassing_waits(const std::string& lock) const;
     void make_ready(Number number);
-    std::optional<Number> next_turn();
+    std::optional<Number> select_next();
     Waiting take(Number number);
 
     Limits limits_;
     Number last_number_ = 0;
     std::map<Number, Waiting> waiting_;
-    std::map<Line, Standing> lines_;  // None is empty.
-    // Who is the first of all its lines: by its reason, or apart if it needs no room.
-    std::map<Line, Number> ready_;
-    std::set<Number> costless_;
-    Line served_last_{};
-    // A session's commands for one lock share a line, and so keep their order.
-    std::map<std::pair<statemachine::SessionId, std::string>, Asked> asked_;
-    std::map<std::uint64_t, std::uint64_t> in_flight_;  // Costs, by ticket.
-    std::uint64_t cost_ = 0;                            // Their sum.
-    Coming coming_;
-    std::multimap<std::uint64_t, Coming::iterator> passing_;  // By ticket.
+    std::map<Lane, LaneState> lanes_;  // No lane is empty.
+    // These commands are first in all their lanes. The key is the lane for which they were queued;
+    // those without a cost are kept apart.
+    std::map<Lane, Number> ready_;
+    std::set<Number> ready_without_cost_;
+    Lane served_last_{};
+    // A session's commands for one lock share a lane, so they keep their order.
+    std::map<std::pair<statemachine::SessionId, std::string>, SessionLane> session_lanes_;
+    std::map<std::uint64_t, std::uint64_t> in_flight_;  // Maps tickets to costs.
+    std::uint64_t cost_ = 0;                            // This is the sum of those costs.
+    BypassCounts bypass_counts_;
+    std::multimap<std::uint64_t, BypassCounts::iterator> bypassing_;  // The key is the ticket.
 };
 
 }  // namespace gavel::core

@@ -36,12 +36,12 @@ LockWaits::LockWaits(const Context& context, const PeerHealth& peers, Turn& turn
     for (const auto& waiter : context.machine.waiters()) abandoned_.track(waiter);
 }
 
-LockAdmissionQueue::Lines LockWaits::on_arrival(std::uint64_t ticket, const Command& command) {
+LockAdmissionQueue::Lanes LockWaits::on_arrival(std::uint64_t ticket, const Command& command) {
     const auto acquire = acquire_of(command);
     if (acquire && acquire->wait > 0) abandoned_.on_arrived(ticket, context_.now);
-    auto lines = admission_.lines_for(command, context_.machine);
-    if (lines.empty()) admission_.pass_by(ticket, command);
-    return lines;
+    auto lanes = admission_.lanes_for(command, context_.machine);
+    if (lanes.empty()) admission_.record_bypass(ticket, command);
+    return lanes;
 }
 
 void LockWaits::on_done(std::uint64_t ticket) {

@@ -39,9 +39,9 @@ public:
 
     LockWaits(const Context& context, const PeerHealth& peers, Turn& turn);
 
-    // Every command passes here. If it must queue for contended locks, this returns their lines,
+    // Every command passes here. If it must queue for contended locks, this returns their lanes,
     // and the caller gives it to admission().
-    LockAdmissionQueue::Lines on_arrival(std::uint64_t ticket,
+    LockAdmissionQueue::Lanes on_arrival(std::uint64_t ticket,
                                          const statemachine::Command& command);
     LockAdmissionQueue& admission() { return admission_; }
     // The request was executed or has failed.

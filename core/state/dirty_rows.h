@@ -10,8 +10,9 @@
 
 namespace gavel::core {
 
-// The latest value of each row that has changed since the state was last handed to the disk. There
-// may be hundreds of thousands, and handing them over touches none: clients wait meanwhile.
+// Holds the latest value of each row that has changed since the state was last handed to the disk.
+// There may be hundreds of thousands, and clients wait during take(), so it does not visit them.
+// Only one thread uses it at a time.
 class DirtyRows {
 public:
     DirtyRows() = default;
@@ -19,21 +20,22 @@ public:
     DirtyRows& operator=(const DirtyRows&) = delete;
 
     void mark(statemachine::Row&& row);
-    // Rows are merged with their older values some dozens at a time, for their waits for memory
-    // then overlap. Until then a row may count twice in size() and bytes().
+    // Rows are merged with their older values a few dozen at a time, so that their cache misses
+    // overlap. Until then, a row may count twice in size() and bytes().
     void merge_latest();
-    // Each key once; not sorted.
+    // Returns each key once, in no particular order.
     RowBlocks take();
 
     std::size_t size() const { return rows_.size() - holes_.size(); }
-    std::uint64_t bytes() const { return bytes_; }  // Of pages that a commit writes anew, about.
+    // Estimates the size of the pages that a commit would write.
+    std::uint64_t bytes() const { return bytes_; }
 
 private:
     struct Place {
         std::uint64_t hash{};
-        std::uint32_t at{};  // Among the rows.
-        // What the row counts for in bytes(). To work it out again would wait for memory.
-        mutable std::uint32_t room{};
+        std::uint32_t at{};  // This is an index into `rows_`.
+        // This is the row's share of bytes(). Computing it again would cause a cache miss.
+        mutable std::uint32_t bytes{};
     };
     struct Hash {
         using is_avalanching = void;
@@ -41,7 +43,7 @@ private:
         std::size_t operator()(std::uint64_t hash) const { return hash; }
         std::size_t operator()(const Place& place) const { return place.hash; }
     };
-    struct HaveOneKey {
+    struct SameKey {
         using is_transparent = void;
         const RowBlocks* rows{};
         bool operator()(std::uint64_t hash, const Place& place) const { return hash == place.hash; }
@@ -49,22 +51,22 @@ private:
             return one.hash == other.hash && (*rows)[one.at].key == (*rows)[other.at].key;
         }
     };
-    using Places = boost::unordered_flat_set<Place, Hash, HaveOneKey>;
+    using Index = boost::unordered_flat_set<Place, Hash, SameKey>;
 
     void merge(const Place& latest);
-    Places& places_of(statemachine::Table table, std::uint64_t hash);
+    Index& index_for(statemachine::Table table, std::uint64_t hash);
     std::uint32_t store(statemachine::Row&& row);
 
     RowBlocks rows_;
-    std::vector<std::uint32_t> holes_;  // Rows without a value; the next ones replace them.
-    std::vector<Place> latest_;         // Stored and counted, but not merged yet.
+    std::vector<std::uint32_t> holes_;  // These rows are unused, and new rows replace them.
+    std::vector<Place> latest_;         // These are stored and counted, but not merged yet.
     std::uint64_t latest_bytes_ = 0;
-    // Each command changes rows of these two small tables. Apart, they stay in the cache.
-    Places of_history_{0, Hash{}, HaveOneKey{&rows_}};
-    Places of_requests_{0, Hash{}, HaveOneKey{&rows_}};
-    // Clients wait while a table grows, so there are many small ones.
+    // Every command changes rows of these two small tables. Separate indexes stay in the cache.
+    Index history_index_{0, Hash{}, SameKey{&rows_}};
+    Index requests_index_{0, Hash{}, SameKey{&rows_}};
+    // Clients wait while a hash table grows, so the other rows are spread over many small ones.
     static constexpr std::size_t shard_count = 32;
-    std::vector<Places> of_others_{shard_count, Places(0, Hash{}, HaveOneKey{&rows_})};
+    std::vector<Index> other_indexes_{shard_count, Index(0, Hash{}, SameKey{&rows_})};
     std::uint64_t bytes_ = 0;
 };
 

@@ -73,7 +73,8 @@ Result<statemachine::Entry> ExecutionQueue::decode_first() {
 bool ExecutionQueue::postpone_first(std::uint64_t cost) {
     const CoreConfig& config = context_.config;
     const paxos::Chosen& first = chosen_.front();
-    const bool is_long = cost >= config.limits.turn_cost && cost >= config.limits.admission.heavy &&
+    const bool is_long = cost >= config.limits.turn_cost &&
+                         cost >= config.limits.admission.expensive &&
                          first.value.command.size() < cost / 2;
     if (!is_long) return false;
     turn_.long_command_follows =

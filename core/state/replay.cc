@@ -14,12 +14,12 @@ namespace {
 
 using statemachine::Machine;
 
-constexpr std::size_t rows_at_once = 4'096;
+constexpr std::size_t rows_per_batch = 4'096;
 
-void expect_puts(std::span<const Replay::Entries::value_type> coming, const Machine& machine) {
+void expect_puts(std::span<const Replay::Entries::value_type> upcoming, const Machine& machine) {
     std::array<std::string_view, Machine::expected_max> keys{};
     std::size_t count = 0;
-    for (const auto& entry : coming.first(std::min(coming.size(), keys.size()))) {
+    for (const auto& entry : upcoming.first(std::min(upcoming.size(), keys.size()))) {
         const auto* put = entry ? std::get_if<statemachine::PutKey>(&entry->command) : nullptr;
         if (put != nullptr) keys[count++] = put->key;
     }
@@ -46,7 +46,7 @@ Replay::Entries Replay::decode(std::span<const paxos::Value> values,
 
 void Replay::execute(const Entries& entries, Machine& machine,
                      const std::function<void(Rows)>& changed) {
-    if (machine.globals().founded_at == 0) replayed_.disk_lacks_founding = true;
+    if (machine.globals().founded_at == 0) replayed_.disk_lacks_bootstrap = true;
     Rows rows;
     for (std::size_t at = 0; at < entries.size(); ++at) {
         if (at % Machine::expected_max == 0) expect_puts(std::span(entries).subspan(at), machine);
@@ -55,9 +55,9 @@ void Replay::execute(const Entries& entries, Machine& machine,
             replayed_.cost += cost_of(entry->command, machine, entry->caller);
             auto applied = machine.apply(slot, *entry);
             replayed_.cost += changed_row_cost * applied.changed.size();
-            if (rows.size() + applied.changed.size() > rows_at_once)
+            if (rows.size() + applied.changed.size() > rows_per_batch)
                 changed(std::exchange(rows, {}));
-            rows.reserve(rows_at_once);
+            rows.reserve(rows_per_batch);
             std::ranges::move(applied.changed, std::back_inserter(rows));
         } else {
             machine.apply_noop(slot);
@@ -68,7 +68,7 @@ void Replay::execute(const Entries& entries, Machine& machine,
     changed(std::move(rows));
 }
 
-void Replay::note(Rows rows) const {
+void Replay::mark_dirty(Rows rows) const {
     DirtyRows& dirty = *replayed_.dirty;
     for (statemachine::Row& row : rows) dirty.mark(std::move(row));
 }

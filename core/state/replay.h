@@ -14,29 +14,31 @@
 
 namespace gavel::core {
 
-// What a machine has executed beyond the state on the disk, before a core gets it.
+// What a machine has executed beyond the state on the disk, before it is passed to a Core.
 struct Replayed {
     std::uint64_t slots{};
     std::uint64_t cost{};
-    bool disk_lacks_founding{};
+    bool disk_lacks_bootstrap{};
     std::vector<proto::StateHash> hashes{};
     std::unique_ptr<DirtyRows> dirty = std::make_unique<DirtyRows>();
 };
 
-// A start executes the chosen part of its log again, slice by slice. So it needs no memory for all
-// of that log, and the three steps can run on three threads. A core executes what is left. Pure.
+// Executes the chosen part of the log again when a member starts. It works in slices, so the log
+// need not fit into memory, and the three steps can run on three threads. The Core executes the
+// rest.
 class Replay {
 public:
-    using Entries = std::vector<std::optional<statemachine::Entry>>;  // None: a no-op.
+    using Entries = std::vector<std::optional<statemachine::Entry>>;  // An empty entry is a no-op.
     using Rows = std::vector<statemachine::Row>;
 
-    // Ends before a command that a program of that level cannot decode.
+    // Stops before the first command that a program of that level cannot decode.
     static Entries decode(std::span<const paxos::Value> values, statemachine::FormatLevel level);
-    // In the machine's next slots. What `changed` gets is for note(), in that order.
+    // Executes the entries in the machine's next slots. The rows that `changed` receives must be
+    // passed to mark_dirty() in the same order.
     void execute(const Entries& entries, statemachine::Machine& machine,
                  const std::function<void(Rows)>& changed);
-    // May run beside execute().
-    void note(Rows rows) const;
+    // This may run concurrently with execute().
+    void mark_dirty(Rows rows) const;
 
     Replayed finish() && { return std::move(replayed_); }
 

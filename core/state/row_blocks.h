@@ -8,16 +8,16 @@
 
 namespace gavel::core {
 
-// Rows by number. It grows without moving them: a vector would hold up the core for 20 ms when it
-// doubles. A deque is slow to find a row, and a put looks for many.
+// An array of rows that grows without moving them. A vector would block the core for 20 ms when it
+// doubles. A deque is slow to index, and a put accesses many rows.
 class RowBlocks {
 public:
     using Block = std::vector<statemachine::Row>;
 
     struct Iterator {
-        const RowBlocks* pile{};
+        const RowBlocks* blocks{};
         std::size_t at{};
-        const statemachine::Row& operator*() const { return (*pile)[at]; }
+        const statemachine::Row& operator*() const { return (*blocks)[at]; }
         void operator++() { ++at; }
         bool operator==(const Iterator&) const = default;
     };
@@ -46,7 +46,7 @@ public:
 private:
     static constexpr std::size_t block_rows = 128;
 
-    std::vector<Block> blocks_;  // None is empty, and all but the last are full.
+    std::vector<Block> blocks_;  // No block is empty, and all but the last are full.
 };
 
 }  // namespace gavel::core

@@ -15,7 +15,7 @@ std::uint64_t CheckedSnapshot::applied() const { return snapshot_->applied(); }
 
 std::optional<proto::SnapshotChunk> CheckedSnapshot::read(const statemachine::RowKey& after) {
     auto chunk = snapshot_->read(after);
-    if (!chunk || take(*chunk)) return chunk;
+    if (!chunk || verify(*chunk)) return chunk;
     log::write(log::snapshot_read_failed,
                {{"reason",
                  "the state on disk does not match its hash; remove this member and rejoin it with "
@@ -23,10 +23,10 @@ std::optional<proto::SnapshotChunk> CheckedSnapshot::read(const statemachine::Ro
     return std::nullopt;
 }
 
-bool CheckedSnapshot::take(const proto::SnapshotChunk& chunk) {
+bool CheckedSnapshot::verify(const proto::SnapshotChunk& chunk) {
     for (const auto& row : chunk.rows) {
         const auto value = proto::decode_row(row.key.table, row.value);
-        // Keys that fall could lead the reader in a circle.
+        // Keys that do not ascend could make the reader loop forever.
         if (!value || !(last_ < row.key)) return false;
         last_ = row.key;
         rows_hash_ += statemachine::row_hash(row.key, *value);

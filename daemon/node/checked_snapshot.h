@@ -8,10 +8,10 @@
 
 namespace gavel::daemon {
 
-// A snapshot that is read once, from its first row to its last, and ends only if the rows are those
-// that its globals name. Each row's sum does not tell that: a damaged file can lose sound rows, or
-// show stale ones. A member checks what it fetches, but a backup is loaded only when it is needed.
-// Touched by one thread at a time.
+// Wraps a snapshot that is read once, from its first row to its last, and fails unless the rows
+// match the hash in its globals. The checksums of single rows are not enough, because a corrupt
+// file can lose valid rows or show stale ones. A member verifies the snapshots that it fetches, but
+// a backup is not loaded until it is needed. Only one thread uses it at a time.
 class CheckedSnapshot final : public core::SnapshotReader {
 public:
     explicit CheckedSnapshot(std::unique_ptr<core::SnapshotReader> snapshot);
@@ -21,7 +21,7 @@ public:
     std::optional<proto::SnapshotChunk> read(const statemachine::RowKey& after) override;
 
 private:
-    bool take(const proto::SnapshotChunk& chunk);
+    bool verify(const proto::SnapshotChunk& chunk);
 
     std::unique_ptr<core::SnapshotReader> snapshot_;
     statemachine::RowKey last_{};

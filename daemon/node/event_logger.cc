@@ -24,8 +24,8 @@ const Member* find_in_epoch(const statemachine::Epoch& epoch, statemachine::Memb
 std::string silent_voters(const core::Status& status) {
     std::string names;
     for (const core::MemberView& view : status.members) {
-        const bool is_heard = view.last_contact && *view.last_contact < std::chrono::seconds(2);
-        if (is_heard || view.member.role != statemachine::Role::voter) continue;
+        const bool is_reachable = view.last_contact && *view.last_contact < std::chrono::seconds(2);
+        if (is_reachable || view.member.role != statemachine::Role::voter) continue;
         names += (names.empty() ? "" : ",") + view.member.name;
     }
     return names;

@@ -7,9 +7,9 @@
 
 namespace gavel::daemon {
 
-// Executes what the log records as chosen behind the machine's slot. It stops before whatever needs
-// a core's judgement: a damaged entry, a command that it cannot decode, or one of `named`.
+// Executes the chosen entries of the log that follow the machine's slot. It stops before anything
+// that the Core must handle: a corrupt entry, an undecodable command, or a slot in `skipped`.
 core::Replayed replay_log(const persistence::LogStore& log, statemachine::Machine& machine,
-                          const std::set<paxos::Slot>& named);
+                          const std::set<paxos::Slot>& skipped);
 
 }  // namespace gavel::daemon

@@ -7,7 +7,7 @@
 
 namespace gavel::daemon {
 
-// Fills a blank machine with the stored state. It stays blank where the store is fresh.
+// Loads the stored state into an empty machine. The machine stays empty if the store is new.
 std::optional<persistence::StorageError> load_machine(const persistence::StateStore& state,
                                                       statemachine::Machine& machine);
 

@@ -56,7 +56,7 @@ struct NodeOptions {
     std::function<std::vector<Alarm>()> audit_alarms{};
     // If this member has TLS, it is called a few times a second with the names of the peers whose
     // connections are not encrypted, and with the names that its own certificate needs.
-    std::function<void(std::vector<std::string> plain, MemberNames own)> on_wires{};
+    std::function<void(std::vector<std::string> plain, MemberNames own)> on_peer_encryption{};
 };
 
 }  // namespace gavel::daemon

@@ -26,7 +26,7 @@ bool misses_leader(const core::Status& own, const core::MemberView& view) {
 }
 
 // Messages arrive only on the connection that their sender has dialled.
-bool is_heard(const core::Status& own, const core::MemberView& view) {
+bool receives_from(const core::Status& own, const core::MemberView& view) {
     return view.member.id == own.member_id ||
            (view.has_dialled && view.last_contact && *view.last_contact <= core::reachable_within);
 }
@@ -35,7 +35,7 @@ bool misses_member(const core::Status& own, const core::MemberView& one,
                    const core::MemberView& other) {
     if (!other.is_connected || !other.last_contact || *other.last_contact > core::reachable_within)
         return false;
-    if (one.member.id == own.member_id) return !is_heard(own, other);
+    if (one.member.id == own.member_id) return !receives_from(own, other);
     return one.condition && std::ranges::count(one.condition->missed, other.member.id) > 0;
 }
 
@@ -67,7 +67,7 @@ proto::Condition condition_of(const core::Status& own, const std::vector<Alarm>&
     alarms.insert(alarms.end(), other_alarms.begin(), other_alarms.end());
     for (const core::MemberView& view : own.members) {
         const bool is_unreachable =
-            !is_heard(own, view) || reports_unreachable(alarms, view.member.id);
+            !receives_from(own, view) || reports_unreachable(alarms, view.member.id);
         if (is_unreachable && condition.unreachable.size() < proto::marked_too_max)
             condition.unreachable.push_back(view.member.id);
     }
@@ -125,7 +125,7 @@ void PeerConditions::observe(const core::Status& own, Time now) {
 bool PeerConditions::is_due(const core::Status& own, Time now) {
     std::vector<std::uint16_t> missed;
     for (const core::MemberView& view : own.members) {
-        if (!is_heard(own, view)) missed.push_back(view.member.id);
+        if (!receives_from(own, view)) missed.push_back(view.member.id);
     }
     const std::tuple news{own.ready, own.leader_id, std::move(missed)};
     if (std::exchange(sent_, news) == news && now - sent_at_ < condition_interval) return false;

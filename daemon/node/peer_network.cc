@@ -199,7 +199,7 @@ void PeerNetwork::review_tls() {
         const std::string name = addresses_.names_of(peer).name;
         plain.push_back(name.empty() ? "member " + std::to_string(peer.number) : name);
     }
-    options_.on_wires(std::move(plain), addresses_.names_of({member_.id()}));
+    options_.on_peer_encryption(std::move(plain), addresses_.names_of({member_.id()}));
 }
 
 void PeerNetwork::add_to(core::Status& status) const {

@@ -14,14 +14,14 @@
 namespace gavel::daemon {
 namespace {
 
-// Rows and their keys lie all over the memory, and each comparison of two would wait for it. So
-// rows are sorted by a copy of a few bytes, and equal ones by their next few.
+// Rows and their keys are scattered in memory, so each direct comparison would miss the cache. This
+// class sorts by a copy of a few key bytes (a digit), and breaks ties by the next digit.
 class RowSorter {
 public:
-    RowSorter(core::RowBlocks& pile, const std::function<void()>& between) : between_(between) {
-        places_.reserve(pile.size());
-        for (std::size_t at = 0; at < pile.size(); ++at, step())
-            places_.push_back({static_cast<std::uint64_t>(pile[at].key.table), &pile[at]});
+    RowSorter(core::RowBlocks& blocks, const std::function<void()>& between) : between_(between) {
+        places_.reserve(blocks.size());
+        for (std::size_t at = 0; at < blocks.size(); ++at, step())
+            places_.push_back({static_cast<std::uint64_t>(blocks[at].key.table), &blocks[at]});
     }
 
     std::vector<statemachine::Row> take() {
@@ -29,8 +29,8 @@ public:
         std::vector<statemachine::Row> rows;
         rows.reserve(places_.size());
         for (std::size_t at = 0; at < places_.size(); ++at, step()) {
-            if (at + ahead < places_.size())
-                prefetch(places_[at + ahead].row, sizeof(statemachine::Row));
+            if (at + prefetch_distance < places_.size())
+                prefetch(places_[at + prefetch_distance].row, sizeof(statemachine::Row));
             rows.push_back(std::move(*places_[at].row));
         }
         return rows;
@@ -42,10 +42,10 @@ private:
         statemachine::Row* row{};
     };
     static constexpr std::size_t digit_bytes = 7;
-    static constexpr std::size_t ahead = 8;
+    static constexpr std::size_t prefetch_distance = 8;
     static constexpr std::size_t steps_between_calls = 1'024;
 
-    // The count of its bytes comes last, so a key goes before the same one with zeros behind it.
+    // The last byte is the length, so that a key sorts before the same key followed by zeros.
     static std::uint64_t digit_of(std::string_view key, std::size_t from) {
         std::array<unsigned char, digit_bytes + 1> bytes{};
         const std::string_view part = key.substr(from, digit_bytes);
@@ -60,15 +60,16 @@ private:
 
     void read_digits(std::span<Place> places, std::size_t from) {
         for (std::size_t at = 0; at < places.size(); ++at, step()) {
-            if (at + 2 * ahead < places.size())
-                prefetch(places[at + 2 * ahead].row, sizeof(statemachine::RowKey));
-            if (at + ahead < places.size())
-                prefetch(places[at + ahead].row->key.key.data() + from, 1);
+            if (at + 2 * prefetch_distance < places.size())
+                prefetch(places[at + 2 * prefetch_distance].row, sizeof(statemachine::RowKey));
+            if (at + prefetch_distance < places.size())
+                prefetch(places[at + prefetch_distance].row->key.key.data() + from, 1);
             places[at].digit = digit_of(places[at].row->key.key, from);
         }
     }
 
-    // By their digits, then by their keys from byte `from` on. Keys are short, so it stays shallow.
+    // Sorts by the digits, then by the keys from byte `from` on. Keys are short, so the recursion
+    // is shallow.
     void sort(std::span<Place> places, std::size_t from) {
         boost::sort::pdqsort_branchless(places.begin(), places.end(),
                                         [this](const Place& one, const Place& other) {
@@ -93,8 +94,9 @@ private:
 
 }  // namespace
 
-std::vector<statemachine::Row> in_order(core::RowBlocks pile, const std::function<void()>& between) {
-    return RowSorter(pile, between).take();
+std::vector<statemachine::Row> sort_rows(core::RowBlocks blocks,
+                                         const std::function<void()>& between) {
+    return RowSorter(blocks, between).take();
 }
 
 }  // namespace gavel::daemon

@@ -7,7 +7,8 @@
 
 namespace gavel::daemon {
 
-// The rows of a commit, sorted by their keys. `between` is called after each small step.
-std::vector<statemachine::Row> in_order(core::RowBlocks pile, const std::function<void()>& between);
+// Returns the rows of a commit, sorted by key. `between` is called after each small step.
+std::vector<statemachine::Row> sort_rows(core::RowBlocks blocks,
+                                         const std::function<void()>& between);
 
 }  // namespace gavel::daemon

@@ -177,7 +177,7 @@ bool has_unknown_copy(std::span<const Witness> witnesses, const Recovery& recove
     for (const auto voter : epoch.voters) {
         const auto denies = [&](const Witness& witness) {
             const paxos::Durable& log = witness.log.durable;
-            return witness.identity.member == voter.number && witness.tells_all() &&
+            return witness.identity.member == voter.number && witness.has_complete_log() &&
                    chosen > std::max(log.chosen_prefix, log.cut) && !log.log.contains(chosen) &&
                    !log.faulty.contains(chosen);
         };
@@ -191,7 +191,7 @@ void judge_majorities(std::span<const Witness> witnesses, Recovery& recovery) {
     paxos::Votes telling;
     for (const Witness& witness : witnesses) {
         if (witness.can_start()) able.add({witness.identity.member});
-        if (witness.tells_all()) telling.add({witness.identity.member});
+        if (witness.has_complete_log()) telling.add({witness.identity.member});
     }
     recovery.could_go_on = true;
     recovery.nothing_chosen_is_lost =

@@ -32,7 +32,7 @@ paxos::Slot Witness::highest_accepted() const {
     return entries.empty() ? std::max(applied(), log.durable.cut) : entries.rbegin()->first;
 }
 
-bool Witness::can_start() const { return tells_all() && has_state() && !log.marks.retired; }
+bool Witness::can_start() const { return has_complete_log() && has_state() && !log.marks.retired; }
 
 Witness examine(const std::filesystem::path& folder) {
     Witness witness{.folder = folder};

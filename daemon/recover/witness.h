@@ -37,7 +37,9 @@ struct Witness {
     // Returns whether a recovery may start from the state: it is readable and has not diverged.
     bool has_state() const;
     // Returns whether the log has an entry, possibly corrupt, for all that the member has accepted.
-    bool tells_all() const { return has_log() && !log.marks.set_back && contradiction.empty(); }
+    bool has_complete_log() const {
+        return has_log() && !log.marks.set_back && contradiction.empty();
+    }
     // Returns whether gaveld would serve from the directory as the same member.
     bool can_start() const;
     paxos::Slot applied() const { return {globals.applied}; }

@@ -39,7 +39,7 @@ core::Replayed replay_log(const paxos::Durable& log, statemachine::Machine& mach
     }
     core::Replay replay;
     replay.execute(core::Replay::decode(values, program), machine,
-                   [&replay](core::Replay::Rows rows) { replay.note(std::move(rows)); });
+                   [&replay](core::Replay::Rows rows) { replay.mark_dirty(std::move(rows)); });
     return std::move(replay).finish();
 }
 

@@ -51,7 +51,7 @@ void set_limits(Settings& settings, Prng& prng) {
     if (settings.seed % 7 == 5) settings.core_limits.replayed = 20;
     if (settings.seed % 5 == 2) settings.core_limits.turn_cost = 1;
     if (settings.seed % 6 == 2) {
-        settings.core_limits.admission = {.heavy = 6, .under_way = 256, .waiting = 8'192};
+        settings.core_limits.admission = {.expensive = 6, .in_flight = 256, .waiting = 8'192};
     }
     if (prng.chance(30)) settings.state_limits.request_window = prng.between(8, 64);
     if (prng.chance(50)) settings.state_limits.history_changes = prng.between(4, 64);

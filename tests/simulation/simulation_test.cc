@@ -90,7 +90,7 @@ std::uint64_t leaders_lost_to_bulk(core::AdmissionQueue::Limits admission) {
 
 TEST(Simulation, LosesALeaderToLargeCommandsOnlyWithoutTheSluice) {
     EXPECT_EQ(leaders_lost_to_bulk({}), 0U);
-    EXPECT_GT(leaders_lost_to_bulk({.heavy = ~0ULL}), 0U);
+    EXPECT_GT(leaders_lost_to_bulk({.expensive = ~0ULL}), 0U);
 }
 
 // Some seed among the first few hundred runs into what is broken on purpose. The simulator's own

@@ -11,22 +11,22 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// A crowd waits for one lock at a follower, whose line lets one wait go at a time.
-class CrowdWithLeaveAfter : public testing::Test {
+// Many clients wait for one lock at a follower, whose admission queue admits one wait at a time.
+class WaitersWithLeaveAfter : public testing::Test {
 protected:
-    static constexpr std::size_t crowd = 70;
+    static constexpr std::size_t waiters = 70;
 
-    CrowdWithLeaveAfter() {
-        cluster.run_for(3'000);  // The level rises meanwhile.
+    WaitersWithLeaveAfter() {
+        cluster.run_for(3'000);  // The format level is upgraded meanwhile.
         cluster.submit(member, statemachine::AcquireLock{.name = "a", .ttl = 600'000});
-        for (std::size_t i = 0; i < crowd; ++i)
+        for (std::size_t i = 0; i < waiters; ++i)
             sessions.push_back(cluster.open_session(member, 600'000));
-        connect(crowd);
+        connect(waiters);
         cluster.run_for(200);
-        EXPECT_EQ(queue_length(), crowd);
+        EXPECT_EQ(queue_length(), waiters);
     }
 
-    // The first so many clients send their request, under the same key each time.
+    // The first `count` clients send their requests, with the same idempotency keys each time.
     void connect(std::size_t count, std::chrono::milliseconds timeout = 10s) {
         for (std::size_t i = 0; i < count; ++i) {
             const statemachine::AcquireLock acquire{
@@ -46,7 +46,7 @@ protected:
         cluster.held_forwards = 0;
         cluster.run_for(duration_ms);
     }
-    // Each message takes 10 ms, so time passes while retries are still in the line.
+    // Each message takes 10 ms, so time passes while retries are still in the admission queue.
     void recover() {
         cluster.held_forwards.reset();
         for (int step = 0; step < 400; ++step) {
@@ -57,43 +57,43 @@ protected:
     }
     std::size_t queue_length() { return cluster.core(member).machine().queue_length("a"); }
 
-    CoreCluster cluster{3, {}, {.lock_admission = {.under_way = 1}}};
+    CoreCluster cluster{3, {}, {.lock_admission = {.in_flight = 1}}};
     const std::uint16_t member = cluster.follower();
     std::vector<statemachine::SessionId> sessions{};
     std::shared_ptr<int> connections = std::make_shared<int>();
     std::uint64_t ticket = 1'000;
 };
 
-TEST_F(CrowdWithLeaveAfter, KeepsThePlacesOfRetriesThatWaitInTheLineDuringAStall) {
+TEST_F(WaitersWithLeaveAfter, KeepThePlacesOfRetriesThatAwaitAdmissionDuringAStall) {
     break_connections();
-    connect(crowd, 60s);
+    connect(waiters, 60s);
 
     stall_for(3'300);
     recover();
 
-    EXPECT_EQ(queue_length(), crowd);
+    EXPECT_EQ(queue_length(), waiters);
 }
 
-TEST_F(CrowdWithLeaveAfter, KeepsThePlacesOfRetriesThatTheMemberRejectedDuringAStall) {
+TEST_F(WaitersWithLeaveAfter, KeepThePlacesOfRetriesThatTheMemberRejectedDuringAStall) {
     break_connections();
-    connect(crowd, 7s);
+    connect(waiters, 7s);
     stall_for(3'700);
     ASSERT_TRUE(std::holds_alternative<core::Failure>(cluster.submitted.at(ticket)));
 
-    connect(crowd, 60s);
+    connect(waiters, 60s);
     recover();
 
-    EXPECT_EQ(queue_length(), crowd);
+    EXPECT_EQ(queue_length(), waiters);
 }
 
-TEST_F(CrowdWithLeaveAfter, LosesOnlyThePlacesOfClientsThatDoNotRetry) {
+TEST_F(WaitersWithLeaveAfter, LoseOnlyThePlacesOfClientsThatDoNotRetry) {
     break_connections();
-    connect(crowd - 5);
+    connect(waiters - 5);
 
     cluster.run_for(2'000);
-    EXPECT_EQ(queue_length(), crowd);
+    EXPECT_EQ(queue_length(), waiters);
     cluster.run_for(1'500);
-    EXPECT_EQ(queue_length(), crowd - 5);
+    EXPECT_EQ(queue_length(), waiters - 5);
 }
 
 }  // namespace

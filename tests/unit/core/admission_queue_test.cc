@@ -24,30 +24,30 @@ protected:
         while (const auto next = admission.admit_next(now)) tickets.push_back(next->ticket);
         return tickets;
     }
-    void pass(std::uint64_t ms) { admission.tick(now = now + ms); }
-    void come_light(std::uint64_t per_second, std::uint64_t ms) {
-        for (const Tick end = now + ms; now < end; pass(1'000 / per_second))
+    void advance(std::uint64_t ms) { admission.tick(now = now + ms); }
+    void run_cheap_commands(std::uint64_t per_second, std::uint64_t ms) {
+        for (const Tick end = now + ms; now < end; advance(1'000 / per_second))
             admission.on_cheap_command(now);
         admission.on_cheap_command(now);
     }
-    // How long the next has to wait behind a command that took so long.
-    std::uint64_t rest_after(std::uint64_t ms) {
+    // Returns how long the next command has to wait after one that took `ms`.
+    std::uint64_t pause_after(std::uint64_t ms) {
         hold(1, 200);
         hold(2, 200);
-        EXPECT_THAT(admit_next(), ElementsAre(1)) << "one goes, however heavy";
+        EXPECT_THAT(admit_next(), ElementsAre(1)) << "one is admitted, whatever its cost";
         admission.on_done(1, now);
-        pass(ms);
+        advance(ms);
         const Tick done = now;
-        while (admit_next().empty() && now - done < 10'000) pass(1);
-        const std::uint64_t rest = now - done;
+        while (admit_next().empty() && now - done < 10'000) advance(1);
+        const std::uint64_t pause = now - done;
         admission.on_done(2, now);
-        pass(0);
-        return rest;
+        advance(0);
+        return pause;
     }
 
     std::chrono::milliseconds timeout = 10s;
     Tick now{1'000};
-    AdmissionQueue admission{{.heavy = 10, .under_way = 100, .waiting = 1'000}};
+    AdmissionQueue admission{{.expensive = 10, .in_flight = 100, .waiting = 1'000}};
 };
 
 TEST_F(AdmissionQueueTest, BoundsTheCostInFlight) {
@@ -59,35 +59,35 @@ TEST_F(AdmissionQueueTest, BoundsTheCostInFlight) {
     EXPECT_THAT(admit_next(), ElementsAre(3));
 }
 
-TEST_F(AdmissionQueueTest, RestsAsLongAsACommandTookBesideAFewLightOnes) {
-    come_light(10, 5'000);
+TEST_F(AdmissionQueueTest, PausesAsLongAsACommandTookWhileCheapOnesAreRare) {
+    run_cheap_commands(10, 5'000);
 
-    EXPECT_EQ(rest_after(30), 30U);
+    EXPECT_EQ(pause_after(30), 30U);
 }
 
-TEST_F(AdmissionQueueTest, RestsThreeTimesAsLongWhileManyLightOnesCome) {
-    come_light(50, 5'000);
-    EXPECT_EQ(rest_after(30), 90U);
+TEST_F(AdmissionQueueTest, PausesThreeTimesAsLongWhileCheapOnesAreFrequent) {
+    run_cheap_commands(50, 5'000);
+    EXPECT_EQ(pause_after(30), 90U);
 
-    come_light(2, 1'500);
-    EXPECT_EQ(rest_after(30), 30U);
+    run_cheap_commands(2, 1'500);
+    EXPECT_EQ(pause_after(30), 30U);
 }
 
-// A command may have taken long for want of a leader.
-TEST_F(AdmissionQueueTest, BoundsARest) {
-    come_light(50, 5'000);
+// A command may have been slow only because there was no leader.
+TEST_F(AdmissionQueueTest, BoundsAPause) {
+    run_cheap_commands(50, 5'000);
 
-    EXPECT_EQ(rest_after(300), 600U);
+    EXPECT_EQ(pause_after(300), 600U);
 }
 
-TEST_F(AdmissionQueueTest, EndsARestBeforeTheNextCommandWouldBeRefused) {
+TEST_F(AdmissionQueueTest, EndsAPauseBeforeTheNextCommandWouldExpire) {
     timeout = 1s;
-    come_light(50, 5'000);
+    run_cheap_commands(50, 5'000);
 
-    EXPECT_EQ(rest_after(300), 250U);
+    EXPECT_EQ(pause_after(300), 250U);
 }
 
-TEST_F(AdmissionQueueTest, LetsOneThatFillsTheRoomGoBesideATrickleOfOthers) {
+TEST_F(AdmissionQueueTest, AdmitsACommandThatFillsTheBudgetDespiteATrickleOfOthers) {
     admission.on_cheap_command(now);
     hold(1, 10);
     EXPECT_THAT(admit_next(), ElementsAre(1));
@@ -98,7 +98,7 @@ TEST_F(AdmissionQueueTest, LetsOneThatFillsTheRoomGoBesideATrickleOfOthers) {
     EXPECT_THAT(admit_next(), IsEmpty());
 }
 
-TEST_F(AdmissionQueueTest, RefusesTheHeaviestAtOnceWhenTooMuchWaits) {
+TEST_F(AdmissionQueueTest, RejectsTheMostExpensiveAtOnceWhenItOverflows) {
     hold(1, 500);
     EXPECT_THAT(hold(2, 500), IsEmpty());
 
@@ -106,10 +106,10 @@ TEST_F(AdmissionQueueTest, RefusesTheHeaviestAtOnceWhenTooMuchWaits) {
     EXPECT_THAT(hold(4, 10), ElementsAre(2));
 }
 
-TEST_F(AdmissionQueueTest, LeavesACommandHalfOfItsTime) {
+TEST_F(AdmissionQueueTest, LeavesACommandHalfOfItsTimeout) {
     hold(1, 400);
     hold(2, 400);
-    pass(4'999);
+    advance(4'999);
 
     EXPECT_THAT(admission.expire(now, false), IsEmpty());
     EXPECT_EQ(admission.admit_next(now).value().submission.timeout, 5'001ms);
@@ -127,21 +127,22 @@ TEST_F(AdmissionQueueTest, DropsAWaitWhoseClientHasGone) {
     EXPECT_THAT(admit_next(), IsEmpty());
 }
 
-core::Submission heavy_put(std::uint64_t number) {
+core::Submission expensive_put(std::uint64_t number) {
     return {.command = put("k" + std::to_string(number), std::string(1U << 20U, 'v')),
             .timeout = 10s};
 }
 
-TEST(HeavyCommands, AreOvertakenByALightOneAndRefusedBeyondTheBound) {
+TEST(ExpensiveCommands, AreOvertakenByACheapOneAndRejectedBeyondTheLimit) {
     CoreCluster cluster(3, {}, {.admission = {.waiting = 4U << 20U}});
     const auto member = cluster.follower();
     cluster.submit(member, put("light", "1"));
     for (std::uint64_t ticket = 101; ticket <= 106; ++ticket) {
-        cluster.core(member).submit(ticket, heavy_put(ticket));
+        cluster.core(member).submit(ticket, expensive_put(ticket));
     }
 
     cluster.submit(member, put("light", "2"));
-    EXPECT_EQ(cluster.core(member).machine().key_count(), 2U) << "one heavy command came before it";
+    EXPECT_EQ(cluster.core(member).machine().key_count(), 2U)
+        << "one expensive command came before it";
     EXPECT_EQ(std::get<core::Failure>(cluster.submitted.at(106)).kind,
               core::Failure::Kind::overloaded);
 
@@ -150,11 +151,11 @@ TEST(HeavyCommands, AreOvertakenByALightOneAndRefusedBeyondTheBound) {
     EXPECT_EQ(cluster.core(member).machine().key("k106"), nullptr);
 }
 
-TEST(HeavyCommands, ThatWaitAreSentOnByAMemberThatStops) {
-    CoreCluster cluster(1, {}, {.admission = {.under_way = 1}});
+TEST(ExpensiveCommands, ThatAreQueuedAreRejectedAtShutdown) {
+    CoreCluster cluster(1, {}, {.admission = {.in_flight = 1}});
     cluster.submit(cluster.leader(), put("light", "1"));
-    cluster.core(1).submit(101, heavy_put(101));
-    cluster.core(1).submit(102, heavy_put(102));
+    cluster.core(1).submit(101, expensive_put(101));
+    cluster.core(1).submit(102, expensive_put(102));
 
     cluster.core(1).begin_shutdown();
     cluster.run_for(100);
@@ -164,7 +165,7 @@ TEST(HeavyCommands, ThatWaitAreSentOnByAMemberThatStops) {
               core::Failure::Kind::shutting_down);
 }
 
-// Keys after each turn, once five puts were chosen together.
+// Returns the number of keys after each turn, after five puts were chosen together.
 std::vector<std::size_t> keys_by_turn(const Core::Limits& limits) {
     CoreCluster cluster(1, {}, limits);
     Core& core = cluster.core(cluster.leader());
@@ -180,13 +181,13 @@ std::vector<std::size_t> keys_by_turn(const Core::Limits& limits) {
     return keys;
 }
 
-TEST(CoreTurn, LeavesChosenCommandsToTheNextOneWhenItHasDoneEnough) {
+TEST(CoreTurn, DefersChosenCommandsWhenItsBudgetIsSpent) {
     EXPECT_THAT(keys_by_turn({}), ElementsAre(5));
     EXPECT_THAT(keys_by_turn({.turn_cost = 1}), ElementsAre(1, 2, 3, 4, 5));
     EXPECT_THAT(keys_by_turn({.turn_cost = 1, .unexecuted = 2}), ElementsAre(3, 4, 5));
 }
 
-TEST(CoreTurn, ExecutesInARowAtItsEnd) {
+TEST(CoreTurn, ExecutesInOneBatchAtItsEnd) {
     CoreCluster cluster(1);
     Core& core = cluster.core(cluster.leader());
     cluster.settle();
@@ -218,12 +219,12 @@ TEST(CoreTurn, ExecutesBeforeAHandOverATickOrAForwardedCommand) {
     core.tick({}, cluster.true_time());
     EXPECT_EQ(core.machine().key_count(), 2U);
 
-    choose(3);  // It might be the rise to the level that the forwarded command needs.
+    choose(3);  // This might be the upgrade to the level that the forwarded command needs.
     core.receive({1}, proto::Forward{});
     EXPECT_EQ(core.machine().key_count(), 3U);
 }
 
-TEST(CoreTurn, EndsBeforeALongCommandSoThatTheOthersHearOfItFirst) {
+TEST(CoreTurn, EndsBeforeALongCommandSoThatThePeersReceiveItFirst) {
     CoreCluster cluster(1, {}, {.turn_cost = 8U << 10U});
     Core& core = cluster.core(cluster.leader());
     for (std::uint64_t ticket = 1; ticket <= 20; ++ticket) {
@@ -241,7 +242,7 @@ TEST(CoreTurn, EndsBeforeALongCommandSoThatTheOthersHearOfItFirst) {
     EXPECT_EQ(core.machine().key_count(), 0U);
 }
 
-TEST(Cost, CountsWhatAShortCommandMeetsInTheState) {
+TEST(Cost, CountsTheStateThatAShortCommandTouches) {
     using statemachine::DeletePrefix;
     using statemachine::RollBack;
     CoreCluster cluster(1);

@@ -25,11 +25,11 @@ bool is_repeated_at(CoreCluster& cluster, std::uint16_t member) {
     return std::get<core::Executed>(result.value()).repeated;
 }
 
-DurationMs error_of_date(CoreCluster& cluster, std::uint16_t member) {
+DurationMs time_error(CoreCluster& cluster, std::uint16_t member) {
     return std::abs(cluster.globals(member).time - cluster.true_time());
 }
 
-TEST(CoreLevels, RisesInANewClusterUnlessAFounderIsOld) {
+TEST(CoreLevels, UpgradesANewClusterUnlessAnInitialMemberIsOld) {
     CoreCluster all_new(3);
     CoreCluster mixed(3, {}, {}, {2});
     all_new.leader();
@@ -42,16 +42,16 @@ TEST(CoreLevels, RisesInANewClusterUnlessAFounderIsOld) {
     }
 }
 
-TEST(CoreLevels, DoesNotRiseByItselfWhereAnOlderProgramTookPartInTheFounding) {
-    for (const bool rises : {false, true}) {
-        Core core({.self = {1}, .boot = 1, .upgrades_if_new = rises},
+TEST(CoreLevels, DoesNotUpgradeByItselfIfAnOlderProgramTookPartInTheBootstrap) {
+    for (const bool upgrades : {false, true}) {
+        Core core({.self = {1}, .boot = 1, .upgrades_if_new = upgrades},
                   statemachine::Machine({}, 8, {{.id = 1, .name = "n1"}}), {}, {}, 1);
         core.tick({10}, 11);
-        EXPECT_EQ(core.mark_wanted(), rises ? statemachine::newest_level : 1U);
+        EXPECT_EQ(core.mark_wanted(), upgrades ? statemachine::newest_level : 1U);
     }
 }
 
-TEST(CoreLevels, ProposesTheRiseOnlyWhenAllHaveMarked) {
+TEST(CoreLevels, ProposesTheUpgradeOnlyWhenAllHaveMarked) {
     CoreCluster cluster = at_level_one();
     const std::uint16_t last = cluster.follower();
     for (std::uint16_t id = 1; id <= 3; ++id) {
@@ -96,7 +96,7 @@ TEST(CoreLevels, ComparesAQuietStateWhileAMemberIsSilent) {
     EXPECT_EQ(cluster.core(3).status().compared, HashBook::every_slots);
 }
 
-TEST(CoreLevels, CountsAnothersClockFromTheConnectionOnWithoutATick) {
+TEST(CoreLevels, UsesAPeersClockAsSoonAsItConnects) {
     CoreCluster cluster = at_level_one();
     cluster.clock_errors[1] = a_decade;
     cluster.start(1);
@@ -106,7 +106,7 @@ TEST(CoreLevels, CountsAnothersClockFromTheConnectionOnWithoutATick) {
     EXPECT_LT(std::abs(cluster.core(1).time() - cluster.true_time()), 100);
 }
 
-TEST(CoreLevels, ComparesAQuietStateWithNewProgramsWhereItStands) {
+TEST(CoreLevels, ComparesAQuietStateWithNewProgramsAtItsCurrentSlot) {
     CoreCluster cluster = at_level_one();
     cluster.run_for(5'000);
     EXPECT_EQ(cluster.core(3).status().compared, cluster.globals(3).applied);
@@ -115,21 +115,21 @@ TEST(CoreLevels, ComparesAQuietStateWithNewProgramsWhereItStands) {
 
 struct WrongClock : testing::TestWithParam<DurationMs> {};
 
-TEST_P(WrongClock, OfALeaderRepeatsNoWriteAndDatesNothingAtEitherLevel) {
-    for (const bool rises : {false, true}) {
+TEST_P(WrongClock, OfALeaderRepeatsNoWriteAndIsNotLoggedAtEitherLevel) {
+    for (const bool upgrades : {false, true}) {
         CoreCluster cluster(3);
-        cluster.marks = rises;
+        cluster.marks = upgrades;
         const std::uint16_t leader = cluster.leader();
         EXPECT_FALSE(is_repeated_at(cluster, leader));
         cluster.clock_errors[leader] = GetParam();
         cluster.run_for(3'000);
-        ASSERT_EQ(cluster.globals(leader).level, rises ? statemachine::newest_level : 1U);
+        ASSERT_EQ(cluster.globals(leader).level, upgrades ? statemachine::newest_level : 1U);
         EXPECT_TRUE(is_repeated_at(cluster, leader));
-        EXPECT_LT(error_of_date(cluster, leader), 100);
+        EXPECT_LT(time_error(cluster, leader), 100);
     }
 }
 
-TEST_P(WrongClock, ThatJumpsBesideOldProgramsIsNotFollowed) {
+TEST_P(WrongClock, ThatJumpsAmongOldProgramsIsNotFollowed) {
     CoreCluster cluster = at_level_one({1, 2});
     cluster.core(3).hand_over(99, {.to = 3}, 1'000);
     cluster.run_for(500);
@@ -138,7 +138,7 @@ TEST_P(WrongClock, ThatJumpsBesideOldProgramsIsNotFollowed) {
     cluster.clock_errors[3] = GetParam();
     cluster.run_for(500);
     EXPECT_TRUE(is_repeated_at(cluster, 3));
-    EXPECT_LT(error_of_date(cluster, 3), 100);
+    EXPECT_LT(time_error(cluster, 3), 100);
 }
 
 TEST_P(WrongClock, OfAllMembersRepeatsNoWriteAtLevelTwoAndLeavesNoTrace) {
@@ -151,13 +151,13 @@ TEST_P(WrongClock, OfAllMembersRepeatsNoWriteAtLevelTwoAndLeavesNoTrace) {
         cluster.run_for(1'500);
         EXPECT_TRUE(is_repeated_at(cluster, leader));
     }
-    EXPECT_LT(error_of_date(cluster, leader), 100);
+    EXPECT_LT(time_error(cluster, leader), 100);
 }
 
 INSTANTIATE_TEST_SUITE_P(ByADayOrADecade, WrongClock,
                          testing::Values(a_day, -a_day, a_decade, -a_decade));
 
-TEST(CoreLevels, LetsALoggedTimeThatIsAheadGoOnAtLevelOne) {
+TEST(CoreLevels, KeepsAdvancingALoggedTimeThatIsAheadAtLevelOne) {
     CoreCluster cluster(3);
     cluster.marks = false;
     cluster.clock_errors = {{1, a_decade}, {2, a_decade}, {3, a_decade}};
@@ -188,7 +188,7 @@ TEST(CoreLevels, AgesByWhatALeaderMeasuredAndGivesTheNextOneTheRestOfALockDelay)
     EXPECT_THAT(cluster.core(other).machine().delayed_locks(), IsEmpty());
 }
 
-TEST(CoreLevels, AgesUnderALeaderThatNeverHeardOfItsPredecessorsBallot) {
+TEST(CoreLevels, AgesUnderALeaderThatNeverSawItsPredecessorsBallot) {
     statemachine::Machine machine({}, 8, {{.id = 1, .name = "n1"}});
     machine.apply(1, {.command = statemachine::RaiseLevel{2, 1}});
     const paxos::Ballot earlier{.round = 9, .member = {2}};
@@ -205,7 +205,7 @@ TEST(CoreLevels, AgesUnderALeaderThatNeverHeardOfItsPredecessorsBallot) {
     EXPECT_GE(cluster.globals(1).elapsed - before, 3'000);
 }
 
-TEST(CoreLevels, RisesThoughTheLeaderDoesNotHearOneMember) {
+TEST(CoreLevels, UpgradesAlthoughTheLeaderCannotReachOneMember) {
     CoreCluster cluster = at_level_one();
     const std::uint16_t leader = cluster.leader();
     cluster.cut_link = {leader, cluster.follower()};
@@ -215,7 +215,7 @@ TEST(CoreLevels, RisesThoughTheLeaderDoesNotHearOneMember) {
     EXPECT_EQ(cluster.globals(leader).level, statemachine::newest_level);
 }
 
-TEST(CoreLevels, LetsNoTwoNewProgramsVouchForEachOtherBesideAnOldOne) {
+TEST(CoreLevels, DoesNotLetTwoNewProgramsConfirmEachOtherWhileOneIsOld) {
     CoreCluster cluster(3, {}, {.compared_within_ms = 5'000}, {1});
     cluster.run_for(4'000);
     EXPECT_EQ(cluster.core(3).status().compared, 0U);
@@ -252,7 +252,7 @@ TEST(CoreLevels, AddsNoEmptyCommandsWhileASlowLeaderHasSomeAndReplacesLostOnes) 
     EXPECT_EQ(cluster.core(3).status().compared, HashBook::every_slots);
 }
 
-TEST(CoreLevels, LetsNoLostEmptyCommandShutAClientOut) {
+TEST(CoreLevels, DoesNotRejectAClientBecauseOfLostEmptyCommands) {
     CoreCluster cluster(3, {}, {.submissions = 4, .compared_within_ms = 5'000}, {1, 2});
     ASSERT_NE(cluster.leader(), 3);
     cluster.held_forwards = 0;
@@ -266,7 +266,7 @@ TEST(CoreLevels, LetsNoLostEmptyCommandShutAClientOut) {
     EXPECT_TRUE(std::holds_alternative<core::Executed>(*answer));
 }
 
-TEST(CoreLevels, RaisesAnAlarmAtLevelOneForAClockThatItDoesNotBelieve) {
+TEST(CoreLevels, RaisesAnAlarmAtLevelOneForAnImplausibleClock) {
     CoreCluster cluster = at_level_one({1, 2});
     cluster.clock_errors[3] = a_day;
     cluster.run_for(100);
@@ -286,7 +286,7 @@ TEST(CoreLevels, WaitsForTheFirstReportOfAMemberThatMayBeOld) {
     EXPECT_GT(cluster.core(3).status().compared, 0U);
 }
 
-TEST(CoreLevels, TakesNoNewProgramForAnOldOneBeforeItsFirstReport) {
+TEST(CoreLevels, DoesNotTreatANewProgramAsOldBeforeItsFirstReport) {
     CoreCluster cluster(5, {}, {.compared_within_ms = 60'000}, {1});
     cluster.kill(2);
     cluster.run_for(3'000);
@@ -305,7 +305,7 @@ TEST(CoreLevels, WritesNoEmptyCommandsForAMemberThatIsMerelySilent) {
     EXPECT_LT(cluster.globals(3).applied, 10U);
 }
 
-TEST(CoreLevels, ComparesAnewWithAMemberThatHasGoneBack) {
+TEST(CoreLevels, ComparesAgainWithAMemberThatWasRolledBack) {
     CoreCluster cluster = at_level_one();
     for (std::uint64_t i = 0; i < HashBook::every_slots; ++i) cluster.submit(3, put("k", "v"));
     cluster.run_for(3'000);
@@ -316,7 +316,7 @@ TEST(CoreLevels, ComparesAnewWithAMemberThatHasGoneBack) {
     EXPECT_EQ(cluster.core(3).status().compared, 0U);
 }
 
-TEST(CoreLevels, DatesALeadersStartOnlyWhereTheClocksAgree) {
+TEST(CoreLevels, TimestampsALeadersStartOnlyIfTheClocksAgree) {
     for (const DurationMs error : {DurationMs{0}, -a_day}) {
         CoreCluster cluster(2);
         const std::uint16_t next = cluster.follower();
@@ -330,7 +330,7 @@ TEST(CoreLevels, DatesALeadersStartOnlyWhereTheClocksAgree) {
         ASSERT_EQ(cluster.leader(), next);
         EXPECT_EQ(cluster.globals(next).time == latest, error != 0);
         cluster.submit(next, put("k", "v"));
-        EXPECT_LT(error_of_date(cluster, next), 100);
+        EXPECT_LT(time_error(cluster, next), 100);
     }
 }
 

@@ -1,4 +1,4 @@
-// A chosen command that no member can decode.
+// These tests cover chosen commands that no member can decode.
 
 #include <gmock/gmock.h>
 
@@ -26,7 +26,7 @@ auto fate(std::uint64_t slot, Fate fate) {
     return AllOf(Field(&Turn::Named::slot, Slot{slot}), Field(&Turn::Named::fate, fate));
 }
 
-// The second of three members, started with what its log has: all chosen, none executed yet.
+// Returns the second of three members, whose log has `values` as chosen but not yet executed.
 Core member(const std::vector<Value>& values, std::set<Slot> skipped = {}) {
     std::vector<statemachine::Member> members;
     for (statemachine::MemberNumber id = 1; id <= 3; ++id) members.push_back({.id = id});
@@ -42,7 +42,7 @@ Core member(const std::vector<Value>& values, std::set<Slot> skipped = {}) {
             1'700'000'000'000};
 }
 
-TEST(CoreSkipping, IsNotDoneUnasked) {
+TEST(CoreSkipping, HappensOnlyForConfiguredSlots) {
     Core core = member({putting("a"), undecodable, putting("b"), undecodable, putting("c")}, {{4}});
 
     core.tick(Tick{9'000}, 1'700'000'009'000);
@@ -53,7 +53,7 @@ TEST(CoreSkipping, IsNotDoneUnasked) {
     core.check_invariants();
 }
 
-TEST(CoreSkipping, IsToldOfAllSlotsThatNeedItAtOnce) {
+TEST(CoreSkipping, ReportsAllUndecodableSlotsAtOnce) {
     Core core = member({undecodable, putting("a"), undecodable});
 
     EXPECT_THAT(core.end_turn().undecodable, ElementsAre(Slot{1}, Slot{3}));
@@ -71,8 +71,8 @@ TEST(CoreSkipping, LeavesTheStateOfANoOp) {
     EXPECT_EQ(skipping.machine().hash(), idle.machine().hash());
 }
 
-// Members that were told of it and others must not differ.
-TEST(CoreSkipping, PassesOverNoCommandThatCanBeDecoded) {
+// Members with and without the option must not diverge.
+TEST(CoreSkipping, NeverSkipsACommandThatCanBeDecoded) {
     Core named = member({putting("a"), Value{}, putting("b")}, {{1}, {2}, {77}});
     const Core other = member({putting("a"), Value{}, putting("b")});
 
@@ -83,7 +83,7 @@ TEST(CoreSkipping, PassesOverNoCommandThatCanBeDecoded) {
     EXPECT_EQ(named.machine().hash(), other.machine().hash());
 }
 
-TEST(CoreSkipping, GoesForWhatIsLearnedFromOthersToo) {
+TEST(CoreSkipping, AlsoAppliesToValuesLearnedFromPeers) {
     const paxos::Message learned = paxos::LearnAnswer{
         .from = {2}, .oldest = {}, .chosen_prefix = {3}, .values = {undecodable, putting("b")}};
     Core skipping = member({putting("a")}, {{2}});
@@ -97,7 +97,7 @@ TEST(CoreSkipping, GoesForWhatIsLearnedFromOthersToo) {
     EXPECT_THAT(unaware.end_turn().undecodable, ElementsAre(Slot{2}));
 }
 
-TEST(CoreSkipping, IsOverOnceTheStateIsBeyondIt) {
+TEST(CoreSkipping, HasNoEffectOnceTheStateIsPastTheSlot) {
     statemachine::Machine machine({}, 8, {{.id = 1}});
     machine.apply_noop(1);
     Core core({.self = {1}, .boot = 1, .seed = 1, .skipped = {{1}}}, std::move(machine), {},

@@ -13,7 +13,7 @@
 namespace gavel::core {
 namespace {
 
-TEST(DirtyRows, GiveTheLatestOfEachRowAndNothingOfAChangeThatCameAndWent) {
+TEST(DirtyRows, KeepTheLatestValueOfEachRowAndDropTransientHistory) {
     using statemachine::Table;
     Prng prng(1);
     DirtyRows dirty;
@@ -26,10 +26,10 @@ TEST(DirtyRows, GiveTheLatestOfEachRowAndNothingOfAChangeThatCameAndWent) {
                                    std::to_string(prng.between(0, commit % 2 == 0 ? 99 : 999))},
                                   {}};
             if (prng.chance(60)) row.value = std::make_shared<const statemachine::Change>();
-            const bool came_and_went = row.key.table == Table::history && row.value.index() == 0 &&
-                                       expected[row.key].index() != 0;
+            const bool is_transient = row.key.table == Table::history && row.value.index() == 0 &&
+                                      expected[row.key].index() != 0;
             expected[row.key] = row.value;
-            if (came_and_went) expected.erase(row.key);
+            if (is_transient) expected.erase(row.key);
             dirty.mark(std::move(row));
             if (prng.chance(3)) dirty.merge_latest();
         }
@@ -46,18 +46,18 @@ TEST(DirtyRows, GiveTheLatestOfEachRowAndNothingOfAChangeThatCameAndWent) {
     }
 }
 
-// A member asks between two messages whether its next commit has grown too large.
+// A member checks between two messages whether its next commit has grown too large.
 TEST(DirtyRows, CountARowAtOnceAndALargeOneOnlyOnce) {
     for (const std::size_t size : {std::size_t{10}, statemachine::value_bytes_max}) {
         const statemachine::Row row{{statemachine::Table::keys, "k"},
                                     std::make_shared<const statemachine::KeyValue>(
                                         statemachine::KeyValue{.value = std::string(size, 'v')})};
-        const std::uint64_t room = room_to_commit(row.key, row.value);
+        const std::uint64_t row_bytes = room_to_commit(row.key, row.value);
         DirtyRows dirty;
         for (int i = 0; i < 200; ++i) {
             dirty.mark(statemachine::Row(row));
-            ASSERT_GE(dirty.bytes(), room);
-            ASSERT_LT(dirty.bytes(), room + (256U << 10U));
+            ASSERT_GE(dirty.bytes(), row_bytes);
+            ASSERT_LT(dirty.bytes(), row_bytes + (256U << 10U));
         }
         EXPECT_EQ(dirty.take().size(), 1U);
     }

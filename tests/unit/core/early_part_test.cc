@@ -5,7 +5,7 @@
 namespace gavel::core {
 namespace {
 
-// The leader knows a put chosen, and nobody has executed it.
+// The leader knows that a put is chosen, but no member has executed it.
 class EarlyPartTest : public testing::Test {
 protected:
     EarlyPartTest() {
@@ -53,7 +53,7 @@ TEST_F(EarlyPartTest, LetsAFollowerSyncWhileItExecutes) {
     EXPECT_EQ(follower.machine().key_count(), 1U);
 }
 
-TEST_F(EarlyPartTest, DoesNotStandBeforeTheAnswerToALoneWriter) {
+TEST_F(EarlyPartTest, DoesNotDelayTheResponseToASingleWriter) {
     EXPECT_FALSE(leader.hand_on());
     EXPECT_EQ(leader.end_turn().answers.size(), 1U);
 }

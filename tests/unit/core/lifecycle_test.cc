@@ -119,10 +119,10 @@ TEST_F(LifecycleTest, GivesAShutdownAsTheReasonOfARejectionBeforeTheDisk) {
 }
 
 TEST_F(LifecycleTest, ShowsABootstrapOnlyForAnInitialMemberThatIsNotLeaving) {
-    EXPECT_TRUE(status_of_member_1().is_founding);
-    EXPECT_FALSE(status_of_member_1(Wait::none, false).is_founding);
+    EXPECT_TRUE(status_of_member_1().is_bootstrapping);
+    EXPECT_FALSE(status_of_member_1(Wait::none, false).is_bootstrapping);
     lifecycle.leave();
-    EXPECT_FALSE(status_of_member_1().is_founding);
+    EXPECT_FALSE(status_of_member_1().is_bootstrapping);
     EXPECT_TRUE(status_of_member_1().is_stopping);
 }
 
@@ -132,7 +132,7 @@ TEST_F(LifecycleTest, ShowsAnInstallationWithAnAlarm) {
 
     const Status status = status_of_member_1();
 
-    EXPECT_FALSE(status.ready || status.is_founding);
+    EXPECT_FALSE(status.ready || status.is_bootstrapping);
     EXPECT_THAT(status.alarms,
                 testing::ElementsAre(has_alarm_code(AlarmCode::snapshot_installing)));
     EXPECT_TRUE(status.members[0].needs_snapshot);

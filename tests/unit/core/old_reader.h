@@ -10,13 +10,13 @@
 
 namespace gavel::core {
 
-// Hands out a state as older members do: the holders of locks before schemas and quotas, though a
-// piece goes on behind the last row of the one before.
+// Serves a snapshot as older members do. It sends lock holders before schemas and quotas, although
+// each chunk continues after the last row of the previous one.
 class OldReader final : public SnapshotReader {
 public:
-    // A piece ends with each row of that table; without one, all is one piece.
-    explicit OldReader(const statemachine::Machine& state, statemachine::Table cut_in = {})
-        : rows_(state.rows()), globals_(state.globals()), cut_in_(cut_in) {
+    // Each row of the table `split_in` ends a chunk. By default there is only one chunk.
+    explicit OldReader(const statemachine::Machine& state, statemachine::Table split_in = {})
+        : rows_(state.rows()), globals_(state.globals()), split_in_(split_in) {
         std::stable_partition(rows_.begin(), rows_.end(), [](const auto& row) {
             return row.key.table != statemachine::Table::schemas &&
                    row.key.table != statemachine::Table::quotas;
@@ -30,7 +30,7 @@ public:
         for (const auto& row : rows_) {
             if (row.key <= after) continue;
             chunk.rows.push_back({row.key, proto::encode(row.value)});
-            if (row.key.table == cut_in_) return chunk;
+            if (row.key.table == split_in_) return chunk;
         }
         complete(chunk, globals_);
         return chunk;
@@ -39,7 +39,7 @@ public:
 private:
     std::vector<statemachine::Row> rows_;
     statemachine::Globals globals_;
-    statemachine::Table cut_in_;
+    statemachine::Table split_in_;
 };
 
 }  // namespace gavel::core

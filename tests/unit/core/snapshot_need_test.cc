@@ -5,7 +5,7 @@
 namespace gavel::core {
 namespace {
 
-TEST(SnapshotNeed, IsAssumedOfAMemberThatLacksWhatWasCut) {
+TEST(SnapshotNeed, IsAssumedOfAMemberThatLacksTruncatedEntries) {
     CoreCluster cluster(3);
     Core& leader = cluster.core(cluster.leader());
     const auto other = cluster.follower();
@@ -21,23 +21,23 @@ TEST(SnapshotNeed, IsNoLongerAssumedOnceAMemberHasLearnedFromALongerLog) {
     CoreCluster cluster(3);
     cluster.run_for(2'000);
     const auto leader = cluster.leader();
-    const auto away = cluster.follower();
-    Core& third = cluster.core(static_cast<std::uint16_t>(away % 3 + 1));
-    cluster.cut_link = {leader, away};
+    const auto lagging = cluster.follower();
+    Core& third = cluster.core(static_cast<std::uint16_t>(lagging % 3 + 1));
+    cluster.cut_link = {leader, lagging};
     for (int count = 0; count < 4; ++count) cluster.submit(leader, put("k", "v"));
     third.on_log_cut({third.machine().applied()});
-    cluster.core(away).report_soon();
+    cluster.core(lagging).report_soon();
     cluster.run_for(10);
-    ASSERT_TRUE(third.status().members.at(away - 1U).needs_snapshot);
+    ASSERT_TRUE(third.status().members.at(lagging - 1U).needs_snapshot);
 
     cluster.cut_link = {};
     cluster.run_for(500);  // The next regular report is not due yet.
 
-    ASSERT_EQ(cluster.core(away).machine().applied(), third.machine().applied());
-    EXPECT_FALSE(third.status().members.at(away - 1U).needs_snapshot);
+    ASSERT_EQ(cluster.core(lagging).machine().applied(), third.machine().applied());
+    EXPECT_FALSE(third.status().members.at(lagging - 1U).needs_snapshot);
 }
 
-TEST(SnapshotNeed, KeepsANewcomerFromItsVote) {
+TEST(SnapshotNeed, DelaysThePromotionOfAJoiningMember) {
     CoreCluster cluster(3);
     const auto leader = cluster.leader();
     cluster.change(leader, {statemachine::AddMember{
@@ -53,7 +53,7 @@ TEST(SnapshotNeed, KeepsANewcomerFromItsVote) {
     EXPECT_TRUE(cluster.is_voter(leader, 4));
 }
 
-// Nobody answers its questions for a snapshot, so it fetches until the log brings it further.
+// No peer answers its snapshot requests, so it keeps fetching until it catches up from the log.
 class FetchingMember : public testing::Test {
 protected:
     void SetUp() override {
@@ -63,8 +63,8 @@ protected:
             {leader}, paxos::Message(paxos::LearnAnswer{.from = next, .oldest = next.next()}));
         cluster.settle();
     }
-    bool knows_of_the_fetch(std::uint16_t asked) {
-        return cluster.core(asked).status().members.at(fetcher - 1U).needs_snapshot;
+    bool knows_of_the_fetch(std::uint16_t observer) {
+        return cluster.core(observer).status().members.at(fetcher - 1U).needs_snapshot;
     }
 
     CoreCluster cluster{3};
@@ -73,15 +73,15 @@ protected:
     std::uint16_t third = leader == 3 ? 2 : 3;
 };
 
-TEST_F(FetchingMember, TellsEverybodyAtOnceAndIsNotReadyUntilItHasCaughtUp) {
+TEST_F(FetchingMember, NotifiesAllPeersAtOnceAndIsNotReadyUntilItHasCaughtUp) {
     EXPECT_EQ(cluster.core(fetcher).status().not_ready_reason, "fetching a snapshot");
-    for (const auto asked : {leader, fetcher, third}) EXPECT_TRUE(knows_of_the_fetch(asked));
+    for (const auto observer : {leader, fetcher, third}) EXPECT_TRUE(knows_of_the_fetch(observer));
 
     cluster.submit(leader, put("k", "v"));
     cluster.run_for(200);
 
     EXPECT_TRUE(cluster.core(fetcher).status().ready);
-    for (const auto asked : {leader, fetcher, third}) EXPECT_FALSE(knows_of_the_fetch(asked));
+    for (const auto observer : {leader, fetcher, third}) EXPECT_FALSE(knows_of_the_fetch(observer));
 }
 
 TEST_F(FetchingMember, DoesNotSucceedALeader) {

@@ -1,4 +1,4 @@
-// The leader's timers run on while nothing can be chosen.
+// The leader's timers keep running while nothing can be chosen.
 
 #include <gtest/gtest.h>
 
@@ -37,10 +37,11 @@ TEST(StalledDisks, TakeNoTimeFromASessionThatBeginsWithItsGrant) {
     EXPECT_EQ(cluster.core(leader).machine().holder("l", granted->session), nullptr);
 }
 
-TEST(StalledDisks, EndNoSessionWhoseKeepAlivesArrive) {
+TEST(StalledDisks, ExpireNoSessionWhoseKeepAlivesArrive) {
     using Kind = paxos::LearnerMode::Kind;
     for (const auto mode : {paxos::LearnerMode{}, {Kind::broadcast}, {Kind::set, 2}}) {
-        CoreCluster cluster(3, mode, {.keep_alives = 6});  // Their repeats fill that.
+        // The repeated keep-alives reach this limit.
+        CoreCluster cluster(3, mode, {.keep_alives = 6});
         const auto leader = cluster.leader();
         const auto kept = cluster.open_session(leader, 1'000);
         const auto abandoned = cluster.open_session(leader, 1'000);

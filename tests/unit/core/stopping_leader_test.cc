@@ -8,45 +8,45 @@ namespace {
 struct StoppingLeader : testing::Test {
     StoppingLeader() { cluster.run_for(1'000); }
 
-    std::uint16_t leader_after_its_stop(std::uint64_t patience_ms) {
+    std::uint16_t leader_after_its_stop(std::uint64_t wait_ms) {
         cluster.core(leader).begin_shutdown();
-        cluster.run_for(patience_ms);
+        cluster.run_for(wait_ms);
         return cluster.leader();
     }
 
     CoreCluster cluster{3};
     std::uint16_t leader = cluster.leader();
-    std::uint16_t first = leader == 1 ? 2 : 1;  // Of two followers that are alike.
+    std::uint16_t first = leader == 1 ? 2 : 1;  // The two followers are equally good successors.
     std::uint16_t second = leader == 3 ? 2 : 3;
 };
 
-TEST_F(StoppingLeader, PassesOverAMemberThatHasJustDied) {
+TEST_F(StoppingLeader, SkipsAMemberThatHasJustDied) {
     cluster.kill(first);
     cluster.core(leader).peer_died({first});
 
     EXPECT_EQ(leader_after_its_stop(50), second);
 }
 
-TEST_F(StoppingLeader, CountsOnAMemberThatIsBack) {
+TEST_F(StoppingLeader, ConsidersAMemberThatHasReconnected) {
     cluster.core(leader).peer_died({first});
     cluster.core(leader).connected({first});
 
     EXPECT_EQ(leader_after_its_stop(50), first);
 }
 
-TEST_F(StoppingLeader, PassesOverAMemberThatIsNotReady) {
+TEST_F(StoppingLeader, SkipsAMemberThatIsNotReady) {
     cluster.core(leader).on_readiness({first}, false);
 
     EXPECT_EQ(leader_after_its_stop(50), second);
 }
 
-TEST_F(StoppingLeader, AsksTheNextMemberWhenOneDoesNotStand) {
+TEST_F(StoppingLeader, TriesTheNextMemberWhenOneStartsNoElection) {
     cluster.cut_off(first);
 
     EXPECT_EQ(leader_after_its_stop(600), second);
 }
 
-TEST_F(StoppingLeader, HandsOnWhatItGotDuringItsStop) {
+TEST_F(StoppingLeader, TransfersALeadershipThatItGainedDuringItsShutdown) {
     cluster.core(first).begin_shutdown();
     cluster.core(first).on_readiness({leader}, false);
     ASSERT_EQ(leader_after_its_stop(50), first);

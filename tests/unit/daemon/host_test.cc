@@ -23,11 +23,11 @@ std::string founder_on(const std::string& host, const std::string& list) {
     return identity ? identity->name : "none";
 }
 
-TEST(HostName, PicksTheFounderThatIsCalledSo) {
+TEST(HostName, PicksTheInitialMemberOfThatName) {
     EXPECT_EQ(founder_on("H2.example.org", "h1=h2.lan:7500,h2=10.0.0.2:7500"), "h2");
 }
 
-TEST(HostName, PicksElseTheOnlyFounderWhoseAddressNamesIt) {
+TEST(HostName, OtherwisePicksTheOnlyInitialMemberWhoseAddressNamesIt) {
     EXPECT_EQ(founder_on("db", "a=web.lan:7500,b=db.lan:7500"), "b");
     EXPECT_EQ(founder_on("db.lan", "a=web:7500,b=db:7500"), "b");
     EXPECT_EQ(founder_on("db.east", "a=db.west:7500,b=db.east:7500"), "b");
@@ -35,7 +35,7 @@ TEST(HostName, PicksElseTheOnlyFounderWhoseAddressNamesIt) {
     EXPECT_EQ(founder_on("10", "a=10.0.0.1:7500,b=web:7500"), "none");
 }
 
-TEST(HostName, GivesNameAndAddressToAHostThatJoinsWithTheFoundersFile) {
+TEST(HostName, GivesNameAndAddressToAHostThatJoinsWithTheInitialMembersFile) {
     Options options = on_host("H4.lan", "h1=h1.lan:7500,h2=h2.lan:7500");
     options.join = {{"h1.lan", 7400}};
 
@@ -44,7 +44,7 @@ TEST(HostName, GivesNameAndAddressToAHostThatJoinsWithTheFoundersFile) {
     EXPECT_EQ(*own_peer_address(options), (Address{"H4.lan", 7500}));
 }
 
-TEST(ConfiguredAddresses, GoByTheNamesOfThoseWhoFoundedTheCluster) {
+TEST(ConfiguredAddresses, UseTheNamesOfTheInitialMembers) {
     const Options options = on_host("d", "a=a:1,b=b:1,c=c:1,d=d:1");
 
     const auto given = given_addresses(options, {.member = 3, .initial_cluster = "b=old:1,x=x:1"});

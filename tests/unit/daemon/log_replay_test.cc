@@ -47,9 +47,9 @@ protected:
         write(records);
     }
 
-    std::uint64_t replays_through(const std::set<paxos::Slot>& named = {}) {
+    std::uint64_t replays_through(const std::set<paxos::Slot>& skipped = {}) {
         Machine machine = stored();
-        const auto replayed = replay_log(log, machine, named);
+        const auto replayed = replay_log(log, machine, skipped);
         EXPECT_EQ(replayed.slots + 1, machine.applied());
         return machine.applied();
     }
@@ -99,17 +99,17 @@ TEST_F(LogReplay, LeavesACoreAsIfItHadExecutedEverythingItself) {
     core::Replayed replayed = replay_log(log, machine, {});
 
     ASSERT_EQ(machine.applied(), 10'000U);
-    EXPECT_FALSE(replayed.disk_lacks_founding);
-    core::Core helped = core_of(std::move(machine), std::move(replayed));
-    core::Core alone = core_of(stored(), {});
-    EXPECT_EQ(helped.machine().hash(), alone.machine().hash());
-    EXPECT_EQ(helped.unwritten_cost(), alone.unwritten_cost());
-    EXPECT_EQ(helped.dirty_bytes(), alone.dirty_bytes());
-    EXPECT_TRUE(unwritten_of(helped) == unwritten_of(alone));
-    const proto::MemberReport report = report_of(helped);
+    EXPECT_FALSE(replayed.disk_lacks_bootstrap);
+    core::Core with_replay = core_of(std::move(machine), std::move(replayed));
+    core::Core without_replay = core_of(stored(), {});
+    EXPECT_EQ(with_replay.machine().hash(), without_replay.machine().hash());
+    EXPECT_EQ(with_replay.unwritten_cost(), without_replay.unwritten_cost());
+    EXPECT_EQ(with_replay.dirty_bytes(), without_replay.dirty_bytes());
+    EXPECT_TRUE(unwritten_of(with_replay) == unwritten_of(without_replay));
+    const proto::MemberReport report = report_of(with_replay);
     EXPECT_EQ(report.durable, 1U);
     EXPECT_EQ(report.hashes.size(), 9U);
-    EXPECT_TRUE(report == report_of(alone));
+    EXPECT_TRUE(report == report_of(without_replay));
 }
 
 TEST_F(LogReplay, EndsAtTheRecordedPrefix) {
@@ -148,7 +148,7 @@ TEST_F(LogReplay, BeginsAtAStateThatNoLeaderHasStartedIn) {
     const core::Replayed replayed = replay_log(log, machine, {});
 
     EXPECT_EQ(replayed.slots, 10'000U);
-    EXPECT_TRUE(replayed.disk_lacks_founding);
+    EXPECT_TRUE(replayed.disk_lacks_bootstrap);
     EXPECT_EQ(machine.globals().founded_at, stamp);
     EXPECT_EQ(machine.hash(), core_of(blank(), {}).machine().hash());
 }

@@ -18,15 +18,15 @@ TEST(Condition, FitsItsMessageAndKeepsTheAlarmsThatOnlyThisMemberHas) {
     core::Status own;
     own.alarms.assign(40, make_alarm(AlarmCode::quota_usage));
 
-    const proto::Condition told =
+    const proto::Condition reported =
         condition_of(own, {alarm_with_text("\xff"), alarm_with_text(std::string(2'000, 'x')),
                            make_alarm(AlarmCode::crl_overdue)});
 
-    ASSERT_EQ(told.alarms.size(), proto::told_alarms_max);
-    EXPECT_THAT(told.alarms.front(), has_alarm_code(AlarmCode::more_alarms));
-    EXPECT_EQ(told.alarms.back().code, AlarmCode::crl_overdue);
-    EXPECT_TRUE(valid_utf8(alarm_message(told.alarms.at(told.alarms.size() - 3))));
-    EXPECT_FALSE(proto::decode_peer_message(proto::encode(told)).has_error());
+    ASSERT_EQ(reported.alarms.size(), proto::told_alarms_max);
+    EXPECT_THAT(reported.alarms.front(), has_alarm_code(AlarmCode::more_alarms));
+    EXPECT_EQ(reported.alarms.back().code, AlarmCode::crl_overdue);
+    EXPECT_TRUE(valid_utf8(alarm_message(reported.alarms.at(reported.alarms.size() - 3))));
+    EXPECT_FALSE(proto::decode_peer_message(proto::encode(reported)).has_error());
 }
 
 TEST(PeerConditions, LastThreeSecondsAndNoLongerThanTheConnection) {
@@ -45,7 +45,7 @@ TEST(PeerConditions, LastThreeSecondsAndNoLongerThanTheConnection) {
     EXPECT_FALSE(is_known(then, false));
 }
 
-// Three members that all hear each other, as one of them sees it.
+// Returns the status of one of three members that can all reach each other.
 core::Status linked(std::uint16_t own) {
     core::Status status{.member_id = own};
     for (std::uint16_t id = 1; id <= 3; ++id) {
@@ -57,43 +57,44 @@ core::Status linked(std::uint16_t own) {
     return status;
 }
 
-core::Status told_by(const core::Status& teller, core::Status status = linked(1)) {
+core::Status after_report_of(const core::Status& reporter, core::Status status = linked(1)) {
     PeerConditions conditions;
-    conditions.record(teller.member_id, condition_of(teller, {}), {});
+    conditions.record(reporter.member_id, condition_of(reporter, {}), {});
     conditions.add_to(status, {});
     return status;
 }
 
 TEST(PeerConditions, ReportABrokenLinkAtOnceAndWithoutAnAlarm) {
-    std::vector tellers(3, linked(2));
-    tellers[0].members[2].has_dialled = false;
-    tellers[1].members[2].last_contact.reset();
-    tellers[2].members[2].last_contact = std::chrono::seconds(6);
+    std::vector reporters(3, linked(2));
+    reporters[0].members[2].has_dialled = false;
+    reporters[1].members[2].last_contact.reset();
+    reporters[2].members[2].last_contact = std::chrono::seconds(6);
 
-    for (const core::Status& teller : tellers) {
-        const core::Status status = told_by(teller);
+    for (const core::Status& reporter : reporters) {
+        const core::Status status = after_report_of(reporter);
         EXPECT_THAT(status.members[2].unheard_by, ElementsAre(2));
         EXPECT_THAT(status.members[1].condition.value().alarms, IsEmpty());
     }
-    EXPECT_THAT(told_by(linked(2)).members[2].unheard_by, IsEmpty());
+    EXPECT_THAT(after_report_of(linked(2)).members[2].unheard_by, IsEmpty());
 }
 
-TEST(PeerConditions, TakeAMemberThatIsAwayForNoBrokenLink) {
-    core::Status teller = linked(2);
-    teller.alarms = {make_alarm_about(3, AlarmCode::member_never_connected)};
+TEST(PeerConditions, DoNotTreatAnOfflineMemberAsABrokenLink) {
+    core::Status reporter = linked(2);
+    reporter.alarms = {make_alarm_about(3, AlarmCode::member_never_connected)};
     core::Status own = linked(1);
     own.members[2].is_connected = false;
 
-    EXPECT_THAT(told_by(teller).members[2].unheard_by, ElementsAre(2));
-    EXPECT_THAT(told_by(teller, own).members[2].unheard_by, IsEmpty());
+    EXPECT_THAT(after_report_of(reporter).members[2].unheard_by, ElementsAre(2));
+    EXPECT_THAT(after_report_of(reporter, own).members[2].unheard_by, IsEmpty());
 }
 
-TEST(PeerConditions, KnowWhomThisMemberNoLongerHears) {
+TEST(PeerConditions, ShowWhichPeersThisMemberCannotReach) {
     core::Status own = linked(1);
     own.members[2].has_dialled = false;
-    own.members[2].last_contact = core::reachable_within;  // So long the plan would count it.
+    // A membership plan would still count it as reachable.
+    own.members[2].last_contact = core::reachable_within;
 
-    EXPECT_THAT(told_by(linked(2), own).members[2].unheard_by, ElementsAre(1));
+    EXPECT_THAT(after_report_of(linked(2), own).members[2].unheard_by, ElementsAre(1));
 }
 
 TEST(PeerConditions, AreDueWhenALinkChanges) {
@@ -110,14 +111,14 @@ TEST(PeerConditions, AreDueWhenALinkChanges) {
 
 class CutOff : public ::testing::Test {
 protected:
-    // Who is cut off a second later, as member 1 sees it.
+    // Advances by a second and returns the members that member 1 considers cut off.
     std::vector<int> with_leaders(std::uint16_t own, std::uint16_t of_second) {
         now_ += std::chrono::seconds(1);
         conditions_.record(2, {.leader = of_second}, now_);
         core::Status status{.member_id = 1, .leader_id = own};
         status.members = {{.member = {.id = 1}, .is_connected = true},
                           {.member = {.id = 2}, .is_connected = true},
-                          {.member = {.id = 3}, .is_connected = true}};  // It tells nothing.
+                          {.member = {.id = 3}, .is_connected = true}};  // It sends no report.
         conditions_.add_to(status, now_);
         conditions_.observe(status, now_);
         std::vector<int> cut_off;
@@ -132,7 +133,7 @@ private:
     PeerConditions::Time now_;
 };
 
-TEST_F(CutOff, IsWhoHasMissedTheLeaderForTwoSecondsOnEnd) {
+TEST_F(CutOff, IsAMemberThatHasMissedTheLeaderForTwoSeconds) {
     for (int round = 0; round < 2; ++round) {
         EXPECT_THAT(with_leaders(3, 0), IsEmpty());
         EXPECT_THAT(with_leaders(3, 0), IsEmpty());
@@ -147,7 +148,7 @@ TEST_F(CutOff, MayBeThisMember) {
     EXPECT_THAT(with_leaders(0, 3), ElementsAre(1));
 }
 
-TEST_F(CutOff, IsNobodyRightAfterALongElection) {
+TEST_F(CutOff, IsNoMemberRightAfterALongElection) {
     for (int second = 0; second < 5; ++second) EXPECT_THAT(with_leaders(0, 0), IsEmpty());
 
     EXPECT_THAT(with_leaders(1, 0), IsEmpty());

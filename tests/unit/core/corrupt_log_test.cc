@@ -6,7 +6,7 @@
 namespace gavel::core {
 namespace {
 
-TEST(DamagedLog, IsAnAlarmUntilAnotherMemberHasToldTheValue) {
+TEST(CorruptLog, RaisesAnAlarmUntilAnotherMemberSuppliesTheValue) {
     Core core({.self = {1}, .boot = 2}, statemachine::Machine({}, 8, {{.id = 1}, {.id = 2}}),
               {.chosen_prefix = {1}, .faulty = {paxos::Slot{1}}}, paxos::Tick{0}, 0);
     EXPECT_THAT(core.status().alarms,
