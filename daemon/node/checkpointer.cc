@@ -4,7 +4,7 @@
 
 namespace gavel::daemon {
 
-static_assert(core::DiskPolicy::Limits{}.unwritten_weight == 8 * StateRhythm::weight_max);
+static_assert(core::DiskPolicy::Limits{}.unwritten_weight == 8 * CheckpointScheduler::weight_max);
 
 Checkpointer::Checkpointer(std::uint64_t log_retain, LocalMember& member,
                            const core::Lifecycle& lifecycle, Disk& disk, DiskMonitor& monitor,
@@ -14,8 +14,7 @@ Checkpointer::Checkpointer(std::uint64_t log_retain, LocalMember& member,
       lifecycle_(lifecycle),
       disk_(disk),
       monitor_(monitor),
-      snapshots_(snapshots),
-      rhythm_(member.id(), Clock::now()) {}
+      snapshots_(snapshots) {}
 
 void Checkpointer::request_commit_through(statemachine::Revision slot) {
     requested_slot_ = std::max(requested_slot_, slot);
@@ -50,11 +49,7 @@ void Checkpointer::tick() {
         running->on_log_cut(disk_.log().oldest());
         disk_.cut(running->cut_point(log_retain_, snapshots_.fetched()));
     }
-    disk_.leisure().grant(running != nullptr && writer_may_rest());
-}
-
-void Checkpointer::yield_to_core(bool long_command_follows) {
-    disk_.right_of_way().claim(long_command_follows);
+    disk_.scheduler().enable_rests(running != nullptr && writer_may_rest());
 }
 
 void Checkpointer::commit_if_much_is_unwritten() {
@@ -71,7 +66,7 @@ bool Checkpointer::has_used_share(std::uint64_t divisor) const {
 bool Checkpointer::is_space_tight() const {
     return monitor_.policy().state() != core::DiskState::normal ||
            disk_.state_bytes() > disk_.room().map_share() / 2 ||
-           log_retain_ < StateRhythm::commands_max;
+           log_retain_ < CheckpointScheduler::commands_max;
 }
 
 void Checkpointer::commit(bool is_urgent) {
@@ -80,19 +75,19 @@ void Checkpointer::commit(bool is_urgent) {
     const core::DiskObservation seen = monitor_.observe();
     const bool repairs = disk_.state().wants_all_rows(seen.growth());
     if (seen.applied == seen.durable && !repairs) return;
-    const StateRhythm::Unwritten unwritten{.from = seen.durable,
-                                           .to = seen.applied,
-                                           .rows = running.dirty_rows(),
-                                           .weight = running.unwritten_cost(),
-                                           .room_is_tight = is_space_tight()};
+    const CheckpointScheduler::Unwritten unwritten{.from = seen.durable,
+                                                   .to = seen.applied,
+                                                   .rows = running.dirty_rows(),
+                                                   .weight = running.unwritten_cost(),
+                                                   .is_space_tight = is_space_tight()};
     const bool is_wanted = is_urgent || repairs || requested_slot_ > seen.durable;
-    if (!rhythm_.is_due(unwritten, Clock::now()) && !is_wanted) return;
-    rhythm_.on_written(Clock::now());
+    if (!disk_.scheduler().is_commit_due(unwritten, Clock::now()) && !is_wanted) return;
+    disk_.scheduler().on_commit_begun(Clock::now());
     snapshots_.limit_held_space();
     monitor_.policy().on_commit_begun(seen);
     committing_weight_ = unwritten.weight;
     // Only a writer that has fallen behind is worth the pause in which all rows are collected.
-    const bool avoids_a_merge = unwritten.weight >= StateRhythm::weight_max &&
+    const bool avoids_a_merge = unwritten.weight >= CheckpointScheduler::weight_max &&
                                 monitor_.policy().state() == core::DiskState::normal &&
                                 disk_.state().prefers_all_rows(unwritten.rows, seen.growth());
     const bool is_whole = repairs || avoids_a_merge;
@@ -109,12 +104,12 @@ bool Checkpointer::writer_may_rest() {
                             lifecycle_.is_leaving() || condition.holds_snapshot();
     const bool needs_space = is_space_tight() || disk_.log().is_crowded() || condition.holds_back ||
                              has_used_share(4) || policy.needs_state_size(seen);
-    return rhythm_.allows_rests({.applied = seen.applied,
-                                 .weight = policy.unwritten_weight(seen),
-                                 .is_a_commit = seen.state_is_committing,
-                                 .is_owed = member_.core()->owes_a_commit(),
-                                 .is_urgent = is_awaited || needs_space},
-                                Clock::now());
+    const CheckpointScheduler::Load load{.applied = seen.applied,
+                                         .weight = policy.unwritten_weight(seen),
+                                         .is_committing = seen.state_is_committing,
+                                         .is_changing_members = member_.core()->owes_a_commit(),
+                                         .is_urgent = is_awaited || needs_space};
+    return disk_.scheduler().allows_rests(load, Clock::now());
 }
 
 bool Checkpointer::leave_to_next_start() {
@@ -122,7 +117,8 @@ bool Checkpointer::leave_to_next_start() {
     if (running == nullptr || monitor_.policy().cannot_write()) return false;
     const std::uint64_t commands = member_.globals().applied - disk_.durable_applied();
     const std::uint64_t committing = disk_.state_bytes_coming() > 0 ? committing_weight_ : 0;
-    return StateRhythm::is_too_much_for_a_stop(commands, committing + running->unwritten_cost()) &&
+    return CheckpointScheduler::skips_final_commit(commands,
+                                                   committing + running->unwritten_cost()) &&
            disk_.leave_state_behind(running->replica().chosen_prefix());
 }
 

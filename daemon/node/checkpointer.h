@@ -8,12 +8,12 @@
 #include "daemon/node/disk_monitor.h"
 #include "daemon/node/local_member.h"
 #include "daemon/node/snapshot_server.h"
-#include "daemon/node/state_rhythm.h"
 
 namespace gavel::daemon {
 
-// Gives the state's writer its work (commits, format level marks and compaction), throttles it, and
-// truncates the log behind it. Owned by the node and used only on the core thread.
+// Gives the state's writer its work (commits, format level marks and compaction) at the times that
+// the CheckpointScheduler chooses, and truncates the log behind it. Owned by the node and used only
+// on the core thread.
 class Checkpointer {
 public:
     Checkpointer(std::uint64_t log_retain, LocalMember& member, const core::Lifecycle& lifecycle,
@@ -29,8 +29,6 @@ public:
     void mark_level();
     void tick();
 
-    // Pauses the writer if the next turn executes a long command.
-    void yield_to_core(bool long_command_follows);
     // These two start a commit if the writer is idle. The member must be running.
     void commit_now() { commit(true); }
     void commit_if_much_is_unwritten();
@@ -52,7 +50,6 @@ private:
     Disk& disk_;
     DiskMonitor& monitor_;
     SnapshotServer& snapshots_;
-    StateRhythm rhythm_;
     statemachine::Revision requested_slot_ = 0;
     std::uint64_t committing_weight_ = 0;  // The commands of the latest commit have this weight.
     Clock::time_point next_mark_at_{};

@@ -182,7 +182,7 @@ void Disk::keep_soon() {
 }
 
 void Disk::stop_keeping() {
-    leisure_.grant(false);
+    scheduler_.enable_rests(false);
     state_.stop_merging();
     stopping_.request_stop();
     cutting_.request_stop();
@@ -235,9 +235,9 @@ void Disk::start_state() {
     auto batch = std::make_shared<core::StateBatch>(std::move(*held_state_));
     held_state_.reset();
     state_writer_.start([this, batch] {
-        leisure_.begin();
-        const std::function<void()> between = [this] { make_way(); };
-        const auto rows = in_order(std::move(batch->rows), between);
+        scheduler_.begin_job();
+        const std::function<void()> between = [this] { scheduler_.pause_if_due(); };
+        const auto rows = sort_rows(std::move(batch->rows), between);
         if (batch->is_whole) {
             const auto damage = state_.damage();
             state_.write_anew(rows, batch->globals, between);
@@ -262,20 +262,14 @@ void Disk::measure_state() {
     room_.state_is_in_files = state_.is_in_files();
 }
 
-// On the writer's thread, between small steps of its work.
-void Disk::make_way() {
-    right_of_way_.give_way();
-    if (right_of_way_.has_to_make_up()) return leisure_.begin();
-    leisure_.rest_if_due();
-}
-
 void Disk::tidy_state() {
     if (!state_is_idle() || !state_.wants_tidying()) return;
     state_busy_ = writes_rows_ = true;
     state_writer_.start([this] {
         const bool was_in_files = state_.is_in_files();
-        leisure_.begin();
-        const auto error = state_.tidy(stopping_.get_token(), [this] { make_way(); });
+        scheduler_.begin_job();
+        const auto error =
+            state_.tidy(stopping_.get_token(), [this] { scheduler_.pause_if_due(); });
         if (error) log::write(log::state_migration_failed, {{"reason", error->what}});
         if (state_.is_in_files() && !was_in_files) log::write(log::state_migrated);
         post_([this] {

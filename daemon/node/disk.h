@@ -12,9 +12,8 @@
 #include "core/core.h"
 #include "core/policy/disk_budget.h"
 #include "core/snapshot/snapshot_source.h"
+#include "daemon/node/checkpoint_scheduler.h"
 #include "daemon/node/job_queue.h"
-#include "daemon/node/leisure.h"
-#include "daemon/node/right_of_way.h"
 #include "daemon/node/writer.h"
 #include "persistence/log/log_store.h"
 #include "persistence/state/state_store.h"
@@ -57,8 +56,7 @@ public:
     // As of the last look at the volume, which runs aside.
     const core::DiskBudget& room() const { return room_; }
     void look_at_volume(std::uint64_t unwritten_bytes);
-    RightOfWay& right_of_way() { return right_of_way_; }
-    Leisure& leisure() { return leisure_; }
+    CheckpointScheduler& scheduler() { return scheduler_; }
     // A writer has found the volume full, and tries again until it is not.
     bool waits_for_room() const {
         return log_.room_wait().is_waiting() || state_.room_wait().is_waiting();
@@ -151,14 +149,12 @@ private:
     void keep_soon();
     void start_state();
     void measure_state();
-    void make_way();
     void on_log_durable(Batch batch);
 
     persistence::LogStore log_;
     persistence::StateStore state_;
     Post post_;
-    RightOfWay right_of_way_;  // Of the core, before the writer of the state.
-    Leisure leisure_;
+    CheckpointScheduler scheduler_{log_.identity().member, std::chrono::steady_clock::now()};
     persistence::Volume volume_;
     core::DiskBudget room_;
     bool looking_ = false;

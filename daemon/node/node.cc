@@ -145,7 +145,7 @@ Node::Impl::Impl(Options options, persistence::LogStore log, persistence::StateS
     published_.applied.set(member_.globals().applied);
     published_.level.set(member_.globals().level);
     if (published_.set_history_id(member_.identity().cluster_id, member_.globals()) &&
-        member_.replayed().disk_lacks_founding) {
+        member_.replayed().disk_lacks_bootstrap) {
         checkpointer_.request_commit();
     }
     access_.publish();
@@ -275,7 +275,7 @@ void Node::Impl::turn() {
         disk_.append(std::move(early->records), std::move(early->once_durable));
     }
     core::Turn turn = running.end_turn();
-    checkpointer_.yield_to_core(turn.long_command_follows);
+    disk_.scheduler().on_turn_ended(turn.long_command_follows);
     if (turn.diverged) exit_diverged(disk_.log(), *turn.diverged);
     if (!turn.undecodable.empty())
         exit_undecodable(turn.undecodable, member_.undecodable(), options_.skipped_slots);
@@ -286,7 +286,7 @@ void Node::Impl::turn() {
     for (const auto& role : turn.roles) network_.transport().on_leader(role.ballot);
     events_.log_turn(turn);
     if (!member_.lacks_state()) events_.log_members(member_.globals().epochs.back());
-    for (const auto& lock : turn.lapsed) events_.log_expiry(lock, Clock::now());
+    for (const auto& lock : turn.expired_locks) events_.log_expiry(lock, Clock::now());
 
     send_and_write(turn);
     clients_.publish(std::move(turn.changes));
