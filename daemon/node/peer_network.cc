@@ -24,7 +24,7 @@ PeerNetwork::PeerNetwork(boost::asio::io_context& io, const NodeOptions& options
                  [this](const proto::Hello& hello) { return admission_.is_verified(hello); }),
       peers_(io, transport_options(), transport_callbacks()),
       admission_(options, member, lifecycle, disk, monitor.policy(), peers_, addresses_),
-      haste_({member.id()}, options.protocol.learner_mode) {}
+      priority_({member.id()}, options.protocol.learner_mode) {}
 
 proto::Hello PeerNetwork::hello() const {
     const persistence::Identity& identity = member_.identity();
@@ -125,7 +125,7 @@ void PeerNetwork::receive(paxos::MemberId from, proto::PeerMessage&& message) {
         ++dropped_for_disk_;
         return;
     }
-    haste_.on_message(from, message);
+    priority_.on_message(from, message);
     running->receive(from, std::move(message));
 }
 
@@ -133,10 +133,10 @@ void PeerNetwork::send(const std::vector<core::Outgoing>& messages) {
     if (messages.empty()) return;
     const paxos::Replica& replica = member_.core()->replica();
     const paxos::Membership& members = replica.membership();
-    haste_.follow(replica.ballot(), members.epoch_of(members.executed().next()).voters);
+    priority_.follow(replica.ballot(), members.epoch_of(members.executed().next()).voters);
     for (const auto& [to, message] : messages) {
         if (monitor_.policy().withholds(message)) continue;
-        peers_.send(to, message, haste_.is_awaited(to, message));
+        peers_.send(to, message, priority_.is_awaited(to, message));
     }
 }
 
@@ -144,7 +144,7 @@ void PeerNetwork::send_durable(std::vector<core::Outgoing> messages) {
     if (member_.core() == nullptr) return;  // The Core that sent them has ended.
     for (core::Outgoing& outgoing : messages) {
         if (outgoing.to.number == member_.id()) {
-            haste_.on_message(outgoing.to, outgoing.message);
+            priority_.on_message(outgoing.to, outgoing.message);
             member_.core()->receive(outgoing.to, std::move(outgoing.message));
             callbacks_.on_input();
         } else {
@@ -172,7 +172,7 @@ void PeerNetwork::send_condition(const core::Status& own) {
 }
 
 void PeerNetwork::begin_tick() {
-    haste_.tick();
+    priority_.tick();
     admission_.expire_handshakes();
 }
 

@@ -16,8 +16,8 @@
 #include "daemon/node/node_options.h"
 #include "daemon/node/peer_admission.h"
 #include "daemon/node/peer_conditions.h"
-#include "daemon/peers/haste.h"
 #include "daemon/peers/peers.h"
+#include "daemon/peers/send_scheduler.h"
 
 namespace gavel::daemon {
 
@@ -86,7 +86,7 @@ private:
     MemberAddresses addresses_;
     Peers peers_;  // It is built from the members above, and calls those below only once started.
     PeerAdmission admission_;
-    Haste haste_;
+    SendScheduler::Priority priority_;
     PeerConditions conditions_;
     std::uint64_t dropped_for_disk_ = 0;
     Clock::time_point review_at_{};

@@ -23,7 +23,7 @@ DialledPeer::DialledPeer(boost::asio::io_context& io, const Peers::Options& opti
       is_taken_(std::move(is_taken)),
       timer_(io),
       backoff_(options.backoff_min, options.redial, options.seed ^ member.number),
-      queue_(options.budget) {}
+      scheduler_(options.budget, options.pace) {}
 
 std::string DialledPeer::who() const {
     return "member " + std::to_string(member_.number) + " at " + to_string(address_);
@@ -197,8 +197,7 @@ void DialledPeer::on_broken(const std::string& why, bool was_refused) {
         was_refused = true;
     }
     if (connection_) std::exchange(connection_, nullptr)->close();
-    queue_.clear();
-    under_way_ = {};
+    scheduler_.on_disconnected();
     if (!was_up && is_with_tls_ && options_.tls.allows_plain &&
         !why.ends_with(Peers::refused_for_a_note)) {
         falls_back_ = true;
@@ -287,56 +286,36 @@ void DialledPeer::close() {
     if (connection_) std::exchange(connection_, nullptr)->close();
 }
 
-bool DialledPeer::send(Urgency urgency, std::string_view message, std::optional<Cargo> cargo,
+bool DialledPeer::send(Urgency urgency, std::string_view message, std::optional<PayloadId> payload,
                        bool is_awaited) {
     if (!up_) return false;
-    if (queue_.push(urgency, message, cargo)) {
-        is_awaited_ = is_awaited_ || is_awaited;
-        if (cargo && !queued_at_) queued_at_ = std::chrono::steady_clock::now();
-        if (cargo) under_way_.on_queued(*cargo, *queued_at_);
+    if (scheduler_.push(urgency, message, payload, is_awaited, std::chrono::steady_clock::now()))
         return true;
-    }
-    if (queue_.dropped() % 10'000 == 1) {
-        log::write(log::peer_messages_dropped, {{"peer", who()}, {"dropped", queue_.dropped()}});
+    if (dropped() % 10'000 == 1) {
+        log::write(log::peer_messages_dropped, {{"peer", who()}, {"dropped", dropped()}});
     }
     return false;
 }
 
-// Each look is a system call, and copies are due only after whole heartbeats.
-void DialledPeer::note_arrivals(Pace::Time now) {
-    constexpr std::chrono::milliseconds look_interval{4};
-    if (now - looked_at_ < look_interval) return;
-    looked_at_ = now;
-    under_way_.on_arrived(connection_->bytes_arrived(), now);
-}
-
-Pace::Time DialledPeer::flush(Pace::Time now) {
-    queued_at_.reset();
-    if (!up_) return Pace::Time::max();
-    if (!under_way_.empty()) note_arrivals(now);
-    const bool may_wait = !is_awaited_ && !queue_.empty() && queue_.is_short();
-    if (may_wait && now < pace_.next_frame()) {
-        // Or a commit notice would come before its values, and the member would ask for them.
-        queue_.keep_places();
-        return pace_.next_frame();
-    }
+DialledPeer::Time DialledPeer::flush(Time now) {
+    if (!up_) return Time::max();
+    if (scheduler_.is_poll_due(now)) scheduler_.on_acknowledged(connection_->bytes_arrived(), now);
+    if (const auto held_until = scheduler_.end_turn(now)) return *held_until;
     write_frame(now);
-    return Pace::Time::max();
+    return Time::max();
 }
 
-void DialledPeer::write_frame(Pace::Time now) {
-    if (!up_ || connection_->writing() || queue_.empty()) return;
+void DialledPeer::write_frame(Time now) {
+    if (!up_ || connection_->writing() || scheduler_.queue().empty()) return;
     // Said now, it includes what the messages rest on, which became durable before they were sent.
-    auto [pieces, cargoes] = queue_.take();
+    auto [pieces, payloads] = scheduler_.take_frame(now);
     pieces.insert(pieces.begin(), batch_head(handshake_.writes()));
-    if (queue_.empty()) {
-        is_awaited_ = false;
+    if (scheduler_.queue().empty()) {
         connection_->write_last(std::move(pieces));
     } else {
         connection_->write(FrameKind::batch, std::move(pieces));
     }
-    pace_.on_frame(now);
-    under_way_.on_framed(std::move(cargoes), connection_->bytes_taken());
+    scheduler_.on_frame_sent(std::move(payloads), connection_->bytes_taken());
 }
 
 }  // namespace gavel::daemon

@@ -8,9 +8,8 @@
 #include "daemon/peers/backoff.h"
 #include "daemon/peers/connection.h"
 #include "daemon/peers/handshake.h"
-#include "daemon/peers/pace.h"
 #include "daemon/peers/peers.h"
-#include "daemon/peers/under_way.h"
+#include "daemon/peers/send_scheduler.h"
 #include "net/dial.h"
 
 namespace gavel::daemon {
@@ -46,13 +45,14 @@ public:
     }
     bool gone() const { return closed_; }
 
-    bool carries(const Cargo& cargo) const { return under_way_.holds(cargo); }
-    // False: it was dropped. The cargo is none that it carries().
-    bool send(Urgency urgency, std::string_view message, std::optional<Cargo> cargo,
+    using Time = SendScheduler::Time;
+    bool is_in_flight(const PayloadId& payload) const { return scheduler_.is_in_flight(payload); }
+    // False: it was dropped. The payload must not be in flight.
+    bool send(Urgency urgency, std::string_view message, std::optional<PayloadId> payload,
               bool is_awaited);
-    void await_all() { is_awaited_ = !queue_.empty(); }
+    void await_all() { scheduler_.await_all(); }
     // Gives the time until which it holds messages back; the end of time if it holds none.
-    Pace::Time flush(Pace::Time now);
+    Time flush(Time now);
 
     bool connected() const { return up_; }
     bool speaks_plain() const { return up_ && connection_->session() == nullptr; }
@@ -60,7 +60,7 @@ public:
     std::chrono::steady_clock::time_point up_since() const { return up_since_; }
     const Address& reached_at() const { return at_; }
     std::string who() const;
-    std::uint64_t dropped() const { return queue_.dropped(); }
+    std::uint64_t dropped() const { return scheduler_.queue().dropped(); }
 
 private:
     // A numeric address at which the handshake failed. Another member may have it by now.
@@ -84,8 +84,7 @@ private:
     void retry();
     void await(std::chrono::milliseconds delay, void (DialledPeer::*then)());
     void give_up_attempt();
-    void note_arrivals(Pace::Time now);
-    void write_frame(Pace::Time now);
+    void write_frame(Time now);
 
     boost::asio::io_context& io_;
     const Peers::Options& options_;
@@ -101,12 +100,7 @@ private:
     boost::asio::steady_timer timer_;
     std::uint64_t turn_ = 0;  // Of the timer.
     Backoff backoff_;
-    OutQueue queue_;
-    bool is_awaited_ = false;                // Something in the queue is.
-    std::optional<Pace::Time> queued_at_{};  // Of the first cargo since the last flush.
-    Pace pace_{options_.pace};
-    UnderWay under_way_;
-    std::chrono::steady_clock::time_point looked_at_{};  // For what has arrived.
+    SendScheduler scheduler_;
     std::shared_ptr<void> dialling_{};
     std::shared_ptr<Connection> connection_{};
     std::chrono::steady_clock::time_point up_since_{};

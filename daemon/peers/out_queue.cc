@@ -33,7 +33,7 @@ struct UrgencyOf {
 
 Urgency urgency(const proto::PeerMessage& message) { return std::visit(UrgencyOf{}, message); }
 
-bool OutQueue::push(Urgency urgency, std::string_view message, std::optional<Cargo> cargo) {
+bool OutQueue::push(Urgency urgency, std::string_view message, std::optional<PayloadId> payload) {
     Class& to = urgency == Urgency::urgent ? urgent_ : bulk_;
     const std::size_t size = length_bytes + message.size();
     if (message.size() > message_bytes_max || to.bytes + size > to.budget) {
@@ -44,7 +44,7 @@ bool OutQueue::push(Urgency urgency, std::string_view message, std::optional<Car
         to.pieces.emplace_back();
     }
     append_message(to.pieces.back().bytes, message);
-    if (cargo) to.pieces.back().cargoes.push_back(*cargo);
+    if (payload) to.pieces.back().payloads.push_back(*payload);
     to.bytes += size;
     return true;
 }
@@ -62,7 +62,7 @@ void OutQueue::keep_places() {
         Piece& onto =
             urgent_.pieces.empty() ? urgent_.pieces.emplace_back() : urgent_.pieces.back();
         onto.bytes += piece.bytes;
-        onto.cargoes.insert(onto.cargoes.end(), piece.cargoes.begin(), piece.cargoes.end());
+        onto.payloads.insert(onto.payloads.end(), piece.payloads.begin(), piece.payloads.end());
     }
     bulk_.pieces.clear();
     urgent_.bytes += std::exchange(bulk_.bytes, 0);
@@ -83,7 +83,7 @@ void OutQueue::take_from(Class& from, Taken& batch, std::size_t& bytes) {
         bytes += size;
         from.bytes -= size;
         batch.pieces.push_back(std::move(piece.bytes));
-        batch.cargoes.insert(batch.cargoes.end(), piece.cargoes.begin(), piece.cargoes.end());
+        batch.payloads.insert(batch.payloads.end(), piece.payloads.begin(), piece.payloads.end());
         from.pieces.pop_front();
     }
 }

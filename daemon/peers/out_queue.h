@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "daemon/peers/cargo.h"
+#include "daemon/peers/payload_id.h"
 #include "proto/peer_message.h"
 
 namespace gavel::daemon {
@@ -33,11 +33,11 @@ public:
 
     struct Taken {
         std::vector<std::string> pieces{};  // Of the next batch (frame.h); none when nothing waits.
-        std::vector<Cargo> cargoes{};       // That were pushed with its messages.
+        std::vector<PayloadId> payloads{};  // That were pushed with its messages.
     };
 
     // False: there was no room for it.
-    bool push(Urgency urgency, std::string_view message, std::optional<Cargo> cargo = {});
+    bool push(Urgency urgency, std::string_view message, std::optional<PayloadId> payload = {});
     Taken take();
     // Nothing that is pushed later overtakes what waits now. Only while is_short().
     void keep_places();
@@ -53,7 +53,7 @@ private:
     // Messages stand together in pieces of up to write_bytes_max: what is taken is a whole piece.
     struct Piece {
         std::string bytes{};
-        std::vector<Cargo> cargoes{};
+        std::vector<PayloadId> payloads{};
     };
     struct Class {
         std::size_t budget{};

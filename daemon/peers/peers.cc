@@ -71,7 +71,7 @@ private:
     void on_in_use(AcceptedPeer& peer);
     void on_gone(AcceptedPeer& peer);
     void turn_to(const proto::PeerMessage& message);
-    void flush_at(Pace::Time due);
+    void flush_at(SendScheduler::Time due);
 
     boost::asio::io_context& io_;
     Options options_;
@@ -86,13 +86,13 @@ private:
     std::map<paxos::MemberId, std::shared_ptr<AcceptedPeer>> successors_{};  // Not in use yet.
     std::map<paxos::MemberId, std::size_t> calls_{};                         // On removed members.
     boost::asio::steady_timer flush_timer_{io_};
-    Pace::Time flush_due_ = Pace::Time::max();
+    SendScheduler::Time flush_due_ = SendScheduler::Time::max();
     paxos::Ballot leading_{};
     std::uint64_t dropped_before_ = 0;  // By connections that are closed.
 
     // An Accept goes to all members in a row, and is encoded once.
     std::optional<paxos::Accept> last_accept_{};
-    std::optional<Cargo> cargo_{};
+    std::optional<PayloadId> payload_{};
     std::string encoded_{};  // Empty: not yet.
 };
 
@@ -305,7 +305,7 @@ void Peers::Impl::turn_to(const proto::PeerMessage& message) {
     const auto* accept = std::get_if<paxos::Accept>(std::get_if<paxos::Message>(&message));
     if (accept != nullptr && last_accept_ == *accept) return;
     last_accept_ = accept != nullptr ? std::optional(*accept) : std::nullopt;
-    cargo_ = cargo_of(message, leading_);
+    payload_ = payload_id_of(message, leading_);
     encoded_.clear();
 }
 
@@ -314,28 +314,28 @@ bool Peers::Impl::send(paxos::MemberId to, const proto::PeerMessage& message, bo
     if (found == dialled_.end() || !found->second->connected()) return false;
     if (proto::level_of(message) > found->second->newest_level()) return false;
     turn_to(message);
-    if (cargo_ && found->second->carries(*cargo_)) return false;
+    if (payload_ && found->second->is_in_flight(*payload_)) return false;
     // Only an Accept keeps its encoding for the next receiver, and it has one form at all levels.
     if (encoded_.empty()) encoded_ = proto::encode_for(found->second->newest_level(), message);
-    return found->second->send(urgency(message), encoded_, cargo_, is_awaited);
+    return found->second->send(urgency(message), encoded_, payload_, is_awaited);
 }
 
 void Peers::Impl::flush() {
     last_accept_.reset();
     const auto now = std::chrono::steady_clock::now();
-    auto due = Pace::Time::max();
+    auto due = SendScheduler::Time::max();
     for (const auto& [member, peer] : dialled_) due = std::min(due, peer->flush(now));
     flush_at(due);
 }
 
 // Most held messages leave with an awaited one. The timer stays set then, for to change it is dear.
-void Peers::Impl::flush_at(Pace::Time due) {
+void Peers::Impl::flush_at(SendScheduler::Time due) {
     if (due >= flush_due_) return;
     flush_due_ = due;
     flush_timer_.expires_at(due);
     flush_timer_.async_wait([this, alive = alive_](boost::system::error_code error) {
         if (error || *alive == nullptr) return;
-        flush_due_ = Pace::Time::max();
+        flush_due_ = SendScheduler::Time::max();
         flush();
     });
 }

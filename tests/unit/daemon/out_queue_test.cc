@@ -69,15 +69,15 @@ TEST(OutQueue, WritesLittleAtATimeSoThatUrgentMessagesNeverWaitLong) {
     EXPECT_LE(written.size(), 2U);
 }
 
-TEST(OutQueue, HandsACargoOutWithItsMessage) {
+TEST(OutQueue, HandsAPayloadIdOutWithItsMessage) {
     OutQueue queue({});
-    const Cargo first{.numbers = {1}};
-    const Cargo second{.numbers = {2}};
+    const PayloadId first{.numbers = {1}};
+    const PayloadId second{.numbers = {2}};
     queue.push(Urgency::bulk, std::string(OutQueue::write_bytes_max, 'x'), second);
     queue.push(Urgency::urgent, "promise", first);
 
-    EXPECT_THAT(queue.take().cargoes, ElementsAre(first));
-    EXPECT_THAT(queue.take().cargoes, ElementsAre(second));
+    EXPECT_THAT(queue.take().payloads, ElementsAre(first));
+    EXPECT_THAT(queue.take().payloads, ElementsAre(second));
 }
 
 TEST(OutQueue, IsEmptyAfterClear) {

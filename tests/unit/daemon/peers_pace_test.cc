@@ -1,6 +1,6 @@
 #include <gmock/gmock.h>
 
-#include "daemon/peers/pace.h"
+#include "daemon/peers/send_scheduler.h"
 #include "tests/unit/daemon/peer_pair.h"
 
 namespace gavel::daemon {
@@ -13,8 +13,8 @@ protected:
     void make_busy(std::chrono::milliseconds pace) {
         start_pair([pace](Peers::Options& options) { options.pace = pace; });
         ASSERT_TRUE(until_connected());
-        for (int frame = 0; frame < Pace::burst; ++frame) send(heartbeat(1), false);
-        ASSERT_TRUE(until([&] { return std::ssize(second->messages) == Pace::burst; }));
+        for (int frame = 0; frame < SendScheduler::burst; ++frame) send(heartbeat(1), false);
+        ASSERT_TRUE(until([&] { return std::ssize(second->messages) == SendScheduler::burst; }));
         second->messages.clear();
         second->writes.clear();
     }
