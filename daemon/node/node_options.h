@@ -30,7 +30,7 @@ struct NodeOptions {
     paxos::Options protocol{};
     std::uint64_t log_retain = 100'000;               // Entries that are kept for lagging members.
     std::uint64_t peer_queue_bytes = 32 << 20;        // Bulk data that may wait for one member.
-    std::optional<std::chrono::milliseconds> pace{};  // Overrides Peers::Options::pace.
+    std::optional<std::chrono::milliseconds> pace{};  // Overrides PeerOptions::pace.
     core::Core::Limits limits{};
     statemachine::Limits state_limits{};
     std::set<paxos::Slot> skipped_slots{};  // See Core::Config::skipped.

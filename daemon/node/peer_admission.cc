@@ -64,7 +64,7 @@ std::optional<proto::Acquaintance> PeerAdmission::unrecorded_start_in(
     return start && !starts_.is_recorded(hello.member, *start) ? start : std::nullopt;
 }
 
-bool PeerAdmission::defer(const proto::Hello& hello, Peers::Verdict then) {
+bool PeerAdmission::defer(const proto::Hello& hello, HandshakeResultHandler then) {
     using Outcome = PeerStartRecorder::Outcome;
     const auto start = unrecorded_start_in(hello);
     if (!start) return false;
@@ -77,7 +77,7 @@ bool PeerAdmission::defer(const proto::Hello& hello, Peers::Verdict then) {
             const char* cause =
                 outcome == Outcome::timed_out ? " is waiting for its disk" : " has no disk space";
             then(proto::Refusal{"member " + std::to_string(member_.id()) + cause +
-                                Peers::refused_for_a_note});
+                                unrecorded_start_suffix});
         });
     return true;
 }

@@ -25,9 +25,9 @@ public:
                   Disk& disk, core::DiskPolicy& disk_policy, const Peers& peers,
                   MemberAddresses& addresses);
 
-    // These implement the Peers::Callbacks of a handshake.
+    // These implement the PeerCallbacks of a handshake.
     std::optional<proto::Refusal> admit(const proto::Hello& hello);
-    bool defer(const proto::Hello& hello, Peers::Verdict then);
+    bool defer(const proto::Hello& hello, HandshakeResultHandler then);
     void on_connected(const proto::Hello& hello);
     void on_writes(const proto::Hello& from, std::uint64_t writes);
 

@@ -39,14 +39,14 @@ proto::Hello PeerNetwork::hello() const {
             .runs = disk_.log().runs()};
 }
 
-Peers::Options PeerNetwork::transport_options() {
-    Peers::Options options{
+PeerOptions PeerNetwork::transport_options() {
+    PeerOptions options{
         .self = hello(),
         .writes = [this] { return disk_.log().writes(); },
         .others = addresses_.to_dial(),
         .candidates = [this](paxos::MemberId peer) { return addresses_.candidates(peer); },
         .tls = options_.peer_tls,
-        .recorded = [this](paxos::MemberId peer) { return addresses_.names_of(peer); },
+        .names_of = [this](paxos::MemberId peer) { return addresses_.names_of(peer); },
         .initial_cluster = member_.identity().initial_cluster,
         .seed = random_number()};
     options.budget.bulk_bytes = options_.peer_queue_bytes;
@@ -56,10 +56,10 @@ Peers::Options PeerNetwork::transport_options() {
     return options;
 }
 
-Peers::Callbacks PeerNetwork::transport_callbacks() {
+PeerCallbacks PeerNetwork::transport_callbacks() {
     return {
         .admit = std::bind_front(&PeerAdmission::admit, &admission_),
-        .puts_off = std::bind_front(&PeerAdmission::defer, &admission_),
+        .defer = std::bind_front(&PeerAdmission::defer, &admission_),
         .on_connected = [this](paxos::MemberId, const proto::Hello& hello) { on_connected(hello); },
         .on_message = std::bind_front(&PeerNetwork::receive, this),
         .on_writes = std::bind_front(&PeerAdmission::on_writes, &admission_),

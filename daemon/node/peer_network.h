@@ -69,8 +69,8 @@ private:
     using Clock = std::chrono::steady_clock;
 
     proto::Hello hello() const;
-    Peers::Options transport_options();
-    Peers::Callbacks transport_callbacks();
+    PeerOptions transport_options();
+    PeerCallbacks transport_callbacks();
     void on_connected(const proto::Hello& hello);
     void on_down(paxos::MemberId peer, bool refused);
     void on_farewell(const proto::Farewell& farewell);

@@ -10,8 +10,8 @@ namespace gavel::daemon {
 
 using boost::asio::ip::tcp;
 
-AcceptedPeer::AcceptedPeer(boost::asio::io_context& io, const Peers::Options& options,
-                           Handshake& handshake, const Peers::Callbacks& callbacks, Events events)
+AcceptedPeer::AcceptedPeer(boost::asio::io_context& io, const PeerOptions& options,
+                           Handshake& handshake, const PeerCallbacks& callbacks, Events events)
     : options_(options),
       handshake_(handshake),
       callbacks_(callbacks),

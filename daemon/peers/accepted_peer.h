@@ -10,7 +10,7 @@
 
 #include "daemon/peers/connection.h"
 #include "daemon/peers/handshake.h"
-#include "daemon/peers/peers.h"
+#include "daemon/peers/peer_options.h"
 
 namespace gavel::daemon {
 
@@ -24,8 +24,8 @@ public:
         std::function<void(AcceptedPeer&)> on_gone{};    // Closed, and not by close().
     };
 
-    AcceptedPeer(boost::asio::io_context& io, const Peers::Options& options, Handshake& handshake,
-                 const Peers::Callbacks& callbacks, Events events);
+    AcceptedPeer(boost::asio::io_context& io, const PeerOptions& options, Handshake& handshake,
+                 const PeerCallbacks& callbacks, Events events);
 
     void start(boost::asio::ip::tcp::socket socket);
     void close();
@@ -55,9 +55,9 @@ private:
     void refuse(const proto::Refusal& refusal);
     void gone();
 
-    const Peers::Options& options_;
+    const PeerOptions& options_;
     Handshake& handshake_;
-    const Peers::Callbacks& callbacks_;
+    const PeerCallbacks& callbacks_;
     Events events_;
     boost::asio::steady_timer deadline_;
     std::shared_ptr<Connection> connection_{};

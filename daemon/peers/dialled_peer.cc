@@ -11,9 +11,9 @@ namespace gavel::daemon {
 
 using boost::asio::ip::tcp;
 
-DialledPeer::DialledPeer(boost::asio::io_context& io, const Peers::Options& options,
+DialledPeer::DialledPeer(boost::asio::io_context& io, const PeerOptions& options,
                          paxos::MemberId member, Address address, Handshake& handshake,
-                         const Peers::Callbacks& callbacks, IsTaken is_taken)
+                         const PeerCallbacks& callbacks, IsTaken is_taken)
     : io_(io),
       options_(options),
       member_(member),
@@ -199,7 +199,7 @@ void DialledPeer::on_broken(const std::string& why, bool was_refused) {
     if (connection_) std::exchange(connection_, nullptr)->close();
     scheduler_.on_disconnected();
     if (!was_up && is_with_tls_ && options_.tls.allows_plain &&
-        !why.ends_with(Peers::refused_for_a_note)) {
+        !why.ends_with(unrecorded_start_suffix)) {
         falls_back_ = true;
         return dial();
     }

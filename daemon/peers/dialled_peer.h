@@ -8,7 +8,7 @@
 #include "daemon/peers/backoff.h"
 #include "daemon/peers/connection.h"
 #include "daemon/peers/handshake.h"
-#include "daemon/peers/peers.h"
+#include "daemon/peers/peer_options.h"
 #include "daemon/peers/send_scheduler.h"
 #include "net/dial.h"
 
@@ -21,8 +21,8 @@ public:
     // would drop that connection for a second one.
     using IsTaken = std::function<bool(const Address&)>;
 
-    DialledPeer(boost::asio::io_context& io, const Peers::Options& options, paxos::MemberId member,
-                Address address, Handshake& handshake, const Peers::Callbacks& callbacks,
+    DialledPeer(boost::asio::io_context& io, const PeerOptions& options, paxos::MemberId member,
+                Address address, Handshake& handshake, const PeerCallbacks& callbacks,
                 IsTaken is_taken);
 
     void dial();
@@ -87,14 +87,14 @@ private:
     void write_frame(Time now);
 
     boost::asio::io_context& io_;
-    const Peers::Options& options_;
+    const PeerOptions& options_;
     const paxos::MemberId member_;
     Address address_;
     std::optional<Address> source_{};  // Where its Hello came from: good without a name server.
     Address at_{};                     // Of the latest connection.
     std::map<Address, Doubt> doubts_{};
     Handshake& handshake_;
-    const Peers::Callbacks& callbacks_;
+    const PeerCallbacks& callbacks_;
     IsTaken is_taken_;
 
     boost::asio::steady_timer timer_;

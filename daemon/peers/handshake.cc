@@ -71,7 +71,7 @@ std::optional<proto::Refusal> Handshake::refuse(const proto::Hello& hello, Conne
 }
 
 void Handshake::judge(const proto::Hello& hello, const std::shared_ptr<Connection>& from,
-                      const Peers::Verdict& then) const {
+                      const HandshakeResultHandler& then) const {
     const auto again = [this, hello, from, then](const std::optional<proto::Refusal>& refusal) {
         if (!from->has_ended()) refusal ? then(refusal) : judge(hello, from, then);
     };

@@ -8,7 +8,7 @@
 
 #include "daemon/logging/log_events.h"
 #include "daemon/peers/connection.h"
-#include "daemon/peers/peers.h"
+#include "daemon/peers/peer_options.h"
 #include "proto/peer_message.h"
 
 namespace gavel::daemon {
@@ -18,7 +18,7 @@ namespace gavel::daemon {
 class Handshake {
 public:
     using Admit = std::function<std::optional<proto::Refusal>(const proto::Hello&)>;
-    using PutsOff = std::function<bool(const proto::Hello&, Peers::Verdict)>;
+    using PutsOff = std::function<bool(const proto::Hello&, HandshakeResultHandler)>;
     using Recorded = std::function<MemberNames(paxos::MemberId)>;
 
     Handshake(proto::Hello self, std::function<std::uint64_t()> writes, Admit admit,
@@ -49,7 +49,7 @@ public:
     // The same before a connection is used. The verdict may come later, and never comes for a
     // connection that has ended meanwhile.
     void judge(const proto::Hello& hello, const std::shared_ptr<Connection>& from,
-               const Peers::Verdict& then) const;
+               const HandshakeResultHandler& then) const;
     // Why the certificate of that connection does not pass for that member, now.
     std::optional<proto::Refusal> doubt_certificate(paxos::MemberId member, Connection& from) const;
 

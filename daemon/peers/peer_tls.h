@@ -11,9 +11,8 @@ class Keyring;
 
 namespace gavel::daemon {
 
-// This is null if this member does not use TLS.
 struct PeerTls {
-    std::shared_ptr<const tls::Keyring> keyring{};
+    std::shared_ptr<const tls::Keyring> keyring{};  // It is null if this member does not use TLS.
     bool allows_plain = true;
 };
 

@@ -27,7 +27,7 @@ constexpr std::size_t dialled_max = 256;  // Members, and some that are unknown 
 
 class Peers::Impl {
 public:
-    Impl(boost::asio::io_context& io, Options options, Callbacks callbacks);
+    Impl(boost::asio::io_context& io, PeerOptions options, PeerCallbacks callbacks);
     ~Impl() { stop(); }
 
     Result<std::uint16_t, ConfigError> listen(const std::vector<Address>& numeric);
@@ -74,8 +74,8 @@ private:
     void flush_at(SendScheduler::Time due);
 
     boost::asio::io_context& io_;
-    Options options_;
-    const Callbacks callbacks_;
+    PeerOptions options_;
+    const PeerCallbacks callbacks_;
     Handshake handshake_;
     std::list<Listener> listeners_{};
     // Refers to nothing once stop() has run: an operation that ends later finds it gone.
@@ -96,12 +96,12 @@ private:
     std::string encoded_{};  // Empty: not yet.
 };
 
-Peers::Impl::Impl(boost::asio::io_context& io, Options options, Callbacks callbacks)
+Peers::Impl::Impl(boost::asio::io_context& io, PeerOptions options, PeerCallbacks callbacks)
     : io_(io),
       options_(std::move(options)),
       callbacks_(std::move(callbacks)),
-      handshake_(options_.self, options_.writes, callbacks_.admit, callbacks_.puts_off,
-                 options_.recorded, options_.initial_cluster) {}
+      handshake_(options_.self, options_.writes, callbacks_.admit, callbacks_.defer,
+                 options_.names_of, options_.initial_cluster) {}
 
 Result<std::uint16_t, ConfigError> Peers::Impl::listen(const std::vector<Address>& numeric) {
     auto bound = net::listen_on(io_, numeric);
@@ -351,7 +351,7 @@ std::uint64_t Peers::Impl::dropped() const {
     return count;
 }
 
-Peers::Peers(boost::asio::io_context& io, Options options, Callbacks callbacks)
+Peers::Peers(boost::asio::io_context& io, PeerOptions options, PeerCallbacks callbacks)
     : impl_(std::make_unique<Impl>(io, std::move(options), std::move(callbacks))) {}
 Peers::~Peers() = default;
 

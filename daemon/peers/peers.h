@@ -1,19 +1,14 @@
 #pragma once
 
-#include <chrono>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <set>
-#include <string>
 #include <vector>
 
 #include "base/address.h"
 #include "base/result.h"
-#include "daemon/peers/out_queue.h"
-#include "daemon/peers/peer_tls.h"
+#include "daemon/peers/peer_options.h"
 #include "paxos/types.h"
 #include "proto/peer_message.h"
 
@@ -34,64 +29,7 @@ namespace gavel::daemon {
 // Owned by the core thread: every call and every callback is on the thread that runs `io`.
 class Peers {
 public:
-    struct Options {
-        proto::Hello self{};
-        // How many batches of the log are durable now: said in each Hello, and with what is sent.
-        std::function<std::uint64_t()> writes = [] { return std::uint64_t{0}; };
-        std::map<paxos::MemberId, Address> others{};
-        // Where else a member may be; asked at each attempt.
-        std::function<std::vector<Address>(paxos::MemberId)> candidates = [](paxos::MemberId) {
-            return std::vector<Address>();
-        };
-        PeerTls tls{};
-        std::function<MemberNames(paxos::MemberId)> recorded = [](paxos::MemberId) {
-            return MemberNames{};
-        };
-        std::string initial_cluster{};  // Told to members of another cluster.
-        OutQueue::Budget budget{};
-        std::uint64_t seed{};  // For the jitter of reconnections.
-        std::chrono::milliseconds backoff_min{10};
-        std::chrono::milliseconds backoff_max{1'000};  // At an address where the handshake failed.
-        // A member that cannot be reached is tried so often. After a cut has healed, messages flow
-        // again within twice that time, or TCP's first timeout if that is longer.
-        std::chrono::milliseconds redial{100};
-        std::chrono::milliseconds handshake_timeout{2'000};
-        // A connection on which bytes find no taker for so long is closed.
-        std::chrono::milliseconds unacknowledged{3'000};
-        // One that breaks sooner was not worth an immediate reconnection.
-        std::chrono::milliseconds stable_after{1'000};
-        // A busy connection holds messages that nobody awaits for at most so long.
-        std::chrono::milliseconds pace{2};
-    };
-
-    using Verdict = std::function<void(const std::optional<proto::Refusal>&)>;
-    // The end of a refusal that says nothing against the connection.
-    static constexpr const char* refused_for_a_note = " to note its start";
-
-    struct Callbacks {
-        // Whether it is a member, and the one that it says. Cluster, format level and alpha were
-        // found right. Called for both directions.
-        std::function<std::optional<proto::Refusal>(const proto::Hello&)> admit{};
-        // True: one that `admit` did not refuse has to wait, and the verdict follows later. Unless
-        // that is a refusal, its Hello is judged anew.
-        std::function<bool(const proto::Hello&, Verdict)> puts_off =
-            [](const proto::Hello&, const Verdict&) { return false; };
-        // From now on messages to it leave.
-        std::function<void(paxos::MemberId, const proto::Hello&)> on_connected{};
-        std::function<void(paxos::MemberId, proto::PeerMessage&&)> on_message{};
-        // Before the messages that rest on it: it has made so much durable in the run of that
-        // Hello, which `admit` let in.
-        std::function<void(const proto::Hello&, std::uint64_t writes)> on_writes{};
-        // After the last message of what was read at once: the place for work per turn.
-        std::function<void()> on_read{};
-        // The connection broke. `refused`: a second call, when the attempt to reconnect that
-        // follows at once was refused: the process is dead, not slow.
-        std::function<void(paxos::MemberId, bool refused)> on_down{};
-        // Somebody whom `admit` let in says that this member must not go on.
-        std::function<void(const proto::Farewell&)> on_farewell{};
-    };
-
-    Peers(boost::asio::io_context& io, Options options, Callbacks callbacks);
+    Peers(boost::asio::io_context& io, PeerOptions options, PeerCallbacks callbacks);
     ~Peers();
     Peers(const Peers&) = delete;
     Peers& operator=(const Peers&) = delete;

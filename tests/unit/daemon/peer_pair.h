@@ -39,22 +39,22 @@ inline PeerMessage accept(std::uint64_t slot, std::string value = "value") {
 // A member that writes down what its transport tells it.
 struct Peer {
     Peer(boost::asio::io_context& io, MemberId own, std::map<MemberId, Address> others,
-         std::function<void(Peers::Options&)> adjust = {})
+         std::function<void(PeerOptions&)> adjust = {})
         : id(own) {
-        Peers::Options options{.self = hello_of(own), .others = std::move(others)};
+        PeerOptions options{.self = hello_of(own), .others = std::move(others)};
         options.stable_after = 0ms;
         options.handshake_timeout = 300ms;
         if (adjust) adjust(options);
         peers = std::make_unique<Peers>(
             io, options,
-            Peers::Callbacks{
+            PeerCallbacks{
                 .admit =
                     [this](const Hello&) {
                         ++hellos;
                         return refusal;
                     },
-                .puts_off =
-                    [this](const Hello&, Peers::Verdict verdict) {
+                .defer =
+                    [this](const Hello&, HandshakeResultHandler verdict) {
                         if (puts_off) put_off.push_back(std::move(verdict));
                         return puts_off;
                     },
@@ -77,7 +77,7 @@ struct Peer {
     MemberId id;
     std::optional<proto::Refusal> refusal{};
     bool puts_off = false;
-    std::vector<Peers::Verdict> put_off{};
+    std::vector<HandshakeResultHandler> put_off{};
     std::vector<Hello> connected{};
     std::vector<std::pair<MemberId, PeerMessage>> messages{};
     std::vector<bool> downs{};
@@ -105,8 +105,8 @@ protected:
     }
 
     // Two members that know each other; the second is made by `start_second`.
-    void start_pair(std::function<void(Peers::Options&)> adjust_first = {},
-                    std::function<void(Peers::Options&)> adjust_second = {}) {
+    void start_pair(std::function<void(PeerOptions&)> adjust_first = {},
+                    std::function<void(PeerOptions&)> adjust_second = {}) {
         port1 = free_port();
         port2 = free_port();
         first = std::make_unique<Peer>(io, m1, std::map<MemberId, Address>{{m2, at(port2)}},
@@ -115,7 +115,7 @@ protected:
         first->peers->start();
         start_second(adjust_second);
     }
-    void start_second(std::function<void(Peers::Options&)> adjust = {}) {
+    void start_second(std::function<void(PeerOptions&)> adjust = {}) {
         second =
             std::make_unique<Peer>(io, m2, std::map<MemberId, Address>{{m1, at(port1)}}, adjust);
         ASSERT_TRUE(second->peers->listen({at(port2)}));

@@ -11,7 +11,7 @@ using testing::ElementsAre;
 class BusyPeersTest : public PeersTest {
 protected:
     void make_busy(std::chrono::milliseconds pace) {
-        start_pair([pace](Peers::Options& options) { options.pace = pace; });
+        start_pair([pace](PeerOptions& options) { options.pace = pace; });
         ASSERT_TRUE(until_connected());
         for (int frame = 0; frame < SendScheduler::burst; ++frame) send(heartbeat(1), false);
         ASSERT_TRUE(until([&] { return std::ssize(second->messages) == SendScheduler::burst; }));

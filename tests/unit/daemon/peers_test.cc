@@ -33,7 +33,7 @@ TEST_F(PeersTest, TellWhoIsThereOnBothSides) {
 // What a message rests on is known before it.
 TEST_F(PeersTest, SayHowMuchTheyMadeDurable) {
     std::uint64_t durable = 5;
-    start_pair([&](Peers::Options& options) { options.writes = [&] { return durable; }; });
+    start_pair([&](PeerOptions& options) { options.writes = [&] { return durable; }; });
     ASSERT_TRUE(until_connected());
     durable = 6;
     first->peers->send(m2, heartbeat(1));
@@ -96,8 +96,8 @@ TEST_F(PeersTest, FinishAFrameThatTheKernelTookInPart) {
 }
 
 TEST_F(PeersTest, KeepSeveralMembersApart) {
-    start_pair([&](Peers::Options& options) { options.others[m3] = at(free_port()); },
-               [&](Peers::Options& options) { options.others[m3] = at(1); });
+    start_pair([&](PeerOptions& options) { options.others[m3] = at(free_port()); },
+               [&](PeerOptions& options) { options.others[m3] = at(1); });
     Peer third(io, m3, {{m1, at(port1)}, {m2, at(port2)}});
     third.peers->start();
     ASSERT_TRUE(until([&] { return third.connected.size() == 2 && first->peers->connected(m2); }));
@@ -201,7 +201,7 @@ TEST_F(PeersTest, ReconnectWhenTheOtherComesBack) {
 
 TEST_F(PeersTest, TellADeadProcessFromASlowOneAtOnce) {
     // Only the attempt that follows at once can come within the test's patience.
-    start_pair([](Peers::Options& options) { options.backoff_min = options.backoff_max = 1h; });
+    start_pair([](PeerOptions& options) { options.backoff_min = options.backoff_max = 1h; });
     ASSERT_TRUE(until_connected());
 
     second.reset();
@@ -224,7 +224,7 @@ TEST_F(PeersTest, CallNobodyDeadWhoseConnectionOnlyBroke) {
 
 struct BadHello {
     std::string name;
-    std::function<void(Peers::Options&)> adjust;
+    std::function<void(PeerOptions&)> adjust;
 };
 class RefusedHello : public PeersTest, public testing::WithParamInterface<BadHello> {};
 
@@ -247,11 +247,11 @@ TEST_P(RefusedHello, IsAnsweredWithTheReasonAndConnectsNobody) {
 INSTANTIATE_TEST_SUITE_P(
     Of, RefusedHello,
     testing::Values(
-        BadHello{"its cluster is", [](Peers::Options& o) { o.self.cluster_id = "badcafe"; }},
-        BadHello{"its alpha is", [](Peers::Options& o) { o.self.alpha = 8; }},
+        BadHello{"its cluster is", [](PeerOptions& o) { o.self.cluster_id = "badcafe"; }},
+        BadHello{"its alpha is", [](PeerOptions& o) { o.self.alpha = 8; }},
         BadHello{"its format level is",
-                 [](Peers::Options& o) { o.self.format_level = statemachine::newest_level + 1; }},
-        BadHello{"claims to be member 1", [](Peers::Options& o) { o.self.member = 1; }}),
+                 [](PeerOptions& o) { o.self.format_level = statemachine::newest_level + 1; }},
+        BadHello{"claims to be member 1", [](PeerOptions& o) { o.self.member = 1; }}),
     [](const auto& refusal) { return "Reason" + std::to_string(refusal.index); });
 
 TEST_F(PeersTest, WarnOfTheirOwnAddressOnlyWhereAMemberIsExpected) {
@@ -316,7 +316,7 @@ TEST_F(PeersTest, DialWhomTheyDidNotKnowWhereItSaysThatItIs) {
     const std::uint16_t port3 = free_port();
     start_pair();
     Peer third(io, m3, {{m1, at(port1)}},
-               [&](Peers::Options& options) { options.self.peer_address = to_string(at(port3)); });
+               [&](PeerOptions& options) { options.self.peer_address = to_string(at(port3)); });
     ASSERT_TRUE(third.peers->listen({at(port3)}));
     third.peers->start();
 
@@ -415,7 +415,7 @@ TEST_F(PeersBegunAnew, DoNotLetGoOfTheirPort) {
 }
 
 TEST_F(PeersBegunAnew, KeepCountOfWhatTheyDropped) {
-    start_pair({}, [](Peers::Options& options) { options.budget.bulk_bytes = 1; });
+    start_pair({}, [](PeerOptions& options) { options.budget.bulk_bytes = 1; });
     ASSERT_TRUE(until_connected());
     EXPECT_FALSE(second->peers->send(m1, accept(1)));
 
@@ -478,7 +478,7 @@ TEST_F(PeersTest, QueueNoMoreThanTheBudgetForAPeerThatDoesNotRead) {
     // A peer that shakes hands and then reads nothing more.
     tcp::acceptor acceptor(io, tcp::endpoint(boost::asio::ip::address_v4::loopback(), 0));
     Peer member(io, m1, {{m2, at(acceptor.local_endpoint().port())}},
-                [](Peers::Options& options) { options.budget.bulk_bytes = 1 << 20; });
+                [](PeerOptions& options) { options.budget.bulk_bytes = 1 << 20; });
     member.peers->start();
     tcp::socket peer(io);
     acceptor.async_accept(peer, [&](boost::system::error_code) {
@@ -560,7 +560,7 @@ TEST_F(PeersTest, AreSilentOnceStopped) {
 
 // Who was away for long, and reaches this member, is not kept waiting for a pause that has grown.
 TEST_F(PeersTest, DialsAtOnceWhoeverReachesIt) {
-    start_pair([](Peers::Options& options) {
+    start_pair([](PeerOptions& options) {
         options.backoff_min = options.backoff_max = std::chrono::hours(1);
         options.stable_after = std::chrono::hours(1);
     });

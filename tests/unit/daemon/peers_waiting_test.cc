@@ -8,7 +8,7 @@ namespace {
 class PeersThatWait : public PeersTest {
 protected:
     void SetUp() override {
-        const auto patient = [](Peers::Options& options) { options.handshake_timeout = 60s; };
+        const auto patient = [](PeerOptions& options) { options.handshake_timeout = 60s; };
         start_pair(patient, patient);
         first->puts_off = true;
         ASSERT_TRUE(until([&] { return first->put_off.size() == 2; })) << "one in each direction";
