@@ -27,6 +27,8 @@ struct Effort {
 };
 inline constexpr std::string_view too_much_effort = "is too expensive to validate";
 
+struct SchemaNode;
+
 // A JSON Schema (draft-07 or 2020-12, as docs/http-api.md says), ready to judge values. A schema
 // and a value may both come from somebody who means ill: every step is counted, and a value that
 // takes too many is no better than one that does not fit. Immutable; shared between threads.
@@ -52,7 +54,7 @@ public:
 
     std::size_t bytes() const { return bytes_; }  // Of memory, about.
 
-    struct Node;
+    using Node = SchemaNode;
 
 private:
     using Nodes = std::vector<std::unique_ptr<Node>>;

@@ -6,7 +6,7 @@ namespace {
 // Adds up the heap memory that an object owns, without the object's own size.
 class HeapSize {
 public:
-    using Node = JsonSchema::Node;
+    using Node = SchemaNode;
 
     template <class... Ts>
     static std::size_t of_all(const Ts&... objects) {
@@ -56,7 +56,7 @@ private:
 
 }  // namespace
 
-std::vector<JsonSchema::Node::To> JsonSchema::Node::in_place() const {
+std::vector<SchemaNode::To> SchemaNode::in_place() const {
     std::vector<To> all{reference};
     if (others) {
         for (const auto* list : {&others->all_of, &others->any_of, &others->exactly_one_of}) {
@@ -70,8 +70,8 @@ std::vector<JsonSchema::Node::To> JsonSchema::Node::in_place() const {
     return all;
 }
 
-std::size_t JsonSchema::Node::bytes() const {
-    return sizeof(Node) + HeapSize::of_all(listed, of_number, of_text, of_array, of_object, others);
+std::size_t SchemaNode::bytes() const {
+    return sizeof(SchemaNode) + HeapSize::of_all(listed, of_number, of_text, of_array, of_object, others);
 }
 
 }  // namespace gavel::api

@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "api/json/json_canonical.h"
-#include "api/json/json_schema.h"
 #include "api/json/pattern.h"
 
 // What the sources of JsonSchema share. Not for others.
@@ -27,8 +26,8 @@ enum class JsonType : std::uint8_t {
 
 // A schema within a schema. Others that it names belong to the whole, and may name it in turn.
 // Most have one or two keywords, so each group of keywords takes memory only where it is used.
-struct JsonSchema::Node {
-    using To = const Node*;
+struct SchemaNode {
+    using To = const SchemaNode*;
     template <class Value>
     using ByName = std::vector<std::pair<std::string, Value>>;  // In the order of the names.
 

@@ -24,14 +24,10 @@ std::unique_ptr<Migration> Migration::create_if_needed(StateEnvironment& environ
                                                        RowFileBackend& files) {
     if (environment.handle() == nullptr) return nullptr;
     auto migration = std::make_unique<Migration>(environment, files);
-    if (!migration->has_switched_) return migration;
-    if (environment.is_read_only()) return nullptr;
-    // A crash while the tables were discarded may have left only the temporary folder.
-    std::error_code ignored;
-    if (migration->has_leftovers() ||
-        std::filesystem::exists(environment.path() / emptied_folder, ignored))
-        return migration;
-    return nullptr;
+    // A writable environment stays mapped until the first step(), so that the member counts its
+    // address space. A later mark needs that space again.
+    if (migration->has_switched_ && environment.is_read_only()) return nullptr;
+    return migration;
 }
 
 Migration::Migration(StateEnvironment& environment, RowFileBackend& files)

@@ -21,7 +21,7 @@ class StateTables;
 // Owned by StateStore.
 class Migration {
 public:
-    // Returns null if the state is in row files and nothing is left to discard. Throws DiskError.
+    // Returns null for a read-only state in row files. Throws DiskError.
     static std::unique_ptr<Migration> create_if_needed(StateEnvironment& environment,
                                                        RowFileBackend& files);
     Migration(StateEnvironment& environment, RowFileBackend& files);

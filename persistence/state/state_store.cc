@@ -37,7 +37,7 @@ struct StateStore::Impl {
 
     StateEnvironment environment;
     std::shared_ptr<RowFileBackend> files;
-    std::unique_ptr<Migration> migration;   // This is null unless LMDB was in use at the start.
+    std::unique_ptr<Migration> migration;   // This may be null in a read-only store.
     Clock::time_point no_tidying_before{};  // This is set when tidy() runs out of space.
 };
 

@@ -152,7 +152,9 @@ TEST_P(FirstState, OfTheNewestLevelGoesDirectlyIntoARowFile) {
     EXPECT_EQ(file_bytes(path_of("data.mdb")).find("first-key"), std::string::npos);
     EXPECT_EQ(store().marked(), statemachine::newest_level);
     EXPECT_EQ(store().replaced(), slot);
+    EXPECT_FALSE(store().tidy({}, {}));  // This only closes LMDB.
     EXPECT_FALSE(store().wants_tidying());
+    EXPECT_THAT(names(), ElementsAre("1-1.rows"));
 }
 
 TEST_P(FirstState, NeedsNoRows) {
