@@ -61,7 +61,7 @@ Response members_response(const Call& call, const core::Status& status, const Wr
 
 // Each member set starts at a higher slot than the previous one, so that slot serves as the index.
 statemachine::Revision index_of_members(const std::vector<statemachine::Epoch>& epochs) {
-    return epochs.empty() ? 1 : std::max<statemachine::Revision>(epochs.current().first_slot, 1);
+    return epochs.empty() ? 1 : std::max<statemachine::Revision>(epochs.back().first_slot, 1);
 }
 
 void serve_catalog(const CallPtr& call, const ReadParameters& read_params,

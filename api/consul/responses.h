@@ -10,8 +10,6 @@
 // These functions build responses in the format of Consul's API.
 namespace gavel::api::consul {
 
-std::string text{};
-};
 Response text_response(const ErrorReply& error);
 void send_error(const CallPtr& call, const ErrorReply& error);
 

@@ -21,7 +21,7 @@ void StreamConnection::sweep(steady_clock::time_point now) {
     if (now >= deadline_ || is_in_the_way(now)) return on_deadline();
     stream_.refresh_caller_report(now);
     if (phase_ == Phase::streaming) auditor_.refresh_anonymous(*this, now);
-    if (stream_.needs_revalidation()) judge_in_turn();
+    if (stream_.needs_reverification()) judge_in_turn();
     // A wait that goes on: find out if the client has gone. Short ones need not ask.
     if (phase_ != Phase::handling) return;
     if (half_closed_) return send_ahead();

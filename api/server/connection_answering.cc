@@ -81,7 +81,7 @@ void StreamConnection::note(const Response& response) {
 
 // What has happened since a new revocation list waits until the client is judged by it.
 bool StreamConnection::may_write_at_once() {
-    return worker_->may_write_at_once() && !stream_.needs_revalidation();
+    return worker_->may_write_at_once() && !stream_.needs_reverification();
 }
 
 // Most answers fit into the kernel at once, and need no round of the loop. Nothing is read or

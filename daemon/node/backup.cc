@@ -95,13 +95,13 @@ std::string encode(const std::vector<proto::EncodedRow>& rows) {
 class Loader {
 public:
     bool take(char kind, std::string_view content) {
-        if (header_.has_value() == (kind == Frame::header)) return false;
+        if (header_.has_value() == (kind == gavel::Frame::header)) return false;
         switch (kind) {
-            case Frame::header:
+            case gavel::Frame::header:
                 return take_header(content);
-            case Frame::rows:
+            case gavel::Frame::rows:
                 return !hash_ && take_rows(content);
-            case Frame::globals:
+            case gavel::Frame::globals:
                 return !hash_ && take_globals(content);
             default:
                 return false;
@@ -198,16 +198,16 @@ std::optional<BackupWriter::Piece> BackupWriter::next() {
     if (!chunk) return std::nullopt;
     Piece piece;
     if (!std::exchange(begun_, true)) {
-        piece.bytes = frames_.begin() + frames_.frame(Frame::header, encode(header_));
+        piece.bytes = frames_.begin() + frames_.frame(gavel::Frame::header, encode(header_));
     }
     if (!chunk->rows.empty()) {
         last_ = chunk->rows.back().key;
-        piece.bytes += frames_.frame(Frame::rows, encode(chunk->rows));
+        piece.bytes += frames_.frame(gavel::Frame::rows, encode(chunk->rows));
     }
     if (chunk->globals.empty()) return piece;
     std::string content;
     append_u64(content, chunk->hash);
-    piece.bytes += frames_.frame(Frame::globals, content + chunk->globals);
+    piece.bytes += frames_.frame(gavel::Frame::globals, content + chunk->globals);
     piece.bytes += frames_.end();
     piece.last = true;
     snapshot_.reset();

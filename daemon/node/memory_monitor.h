@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "core/policy/memory_policy.h"
+#include "daemon/node/memory_limits.h"
 
 namespace gavel::daemon {
 
