@@ -262,12 +262,13 @@ void put(const SnapshotChunk& from, schema::PeerMessage& to) {
 }
 
 void put(const BootstrapBase& from, schema::PeerMessage& to) {
-    static_assert(fields_of<BootstrapBase> == 4);
+    static_assert(fields_of<BootstrapBase> == 5);
     auto& message = *to.mutable_bootstrap_base();
     message.set_is_decided(from.is_decided);
     message.set_base(from.base);
     message.set_client_address(from.client_address);
     message.set_version(from.version);
+    message.set_marked(from.marked);
 }
 
 template <OneOf<Standing, Condition, MemberReport> Health>
@@ -517,11 +518,12 @@ SnapshotChunk take(schema::SnapshotChunk& from, Check& check) {
 }
 
 BootstrapBase take(schema::BootstrapBase& from, Check& check) {
-    static_assert(fields_of<BootstrapBase> == 4);
+    static_assert(fields_of<BootstrapBase> == 5);
     return {.is_decided = from.is_decided(),
             .base = from.base(),
             .client_address = check.text(from.mutable_client_address(), label_bytes_max),
-            .version = check.text(from.mutable_version(), label_bytes_max)};
+            .version = check.text(from.mutable_version(), label_bytes_max),
+            .marked = from.marked()};
 }
 
 PeerMessage take(schema::PeerMessage& from, Check& check) {

@@ -107,6 +107,9 @@ struct BootstrapBase {
     // A member of 0.1.0 takes this message for a MemberReport, and shows these two to its clients.
     std::string client_address{};
     std::string version{};
+    // The level of the sender's data directory. It is 0 between programs of which one is older than
+    // level 8.
+    statemachine::FormatLevel marked{};
     bool operator==(const BootstrapBase&) const = default;
 };
 

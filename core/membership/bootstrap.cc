@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/invariant.h"
+#include "proto/levels.h"
 
 namespace gavel::core {
 namespace {
@@ -54,8 +55,11 @@ void Bootstrap::on_base(paxos::MemberId from, const proto::BootstrapBase& messag
     if (message.base != 0 && !is_base(message.base)) return;
     if (message.is_decided) {
         decided_ = message.base;
+        if (message.marked <= statemachine::newest_level)
+            announced_mark_ = std::max(announced_mark_, message.marked);
     } else if (from.number <= initial_members_) {
         proposals_[from] = message.base;
+        supported_[from] = proto::newest_level_in(message.version);
     }
 }
 
@@ -73,6 +77,15 @@ std::optional<Revision> Bootstrap::base() const {
     std::ranges::sort(bases);
     // The median, so that one wrong clock of three does no harm.
     return bases.front() == 0 ? 0 : bases[bases.size() / 2];
+}
+
+statemachine::FormatLevel Bootstrap::level_to_mark() const {
+    // Only a proposal of every member proves that the cluster is new. A member that is told the
+    // base may have been away for years, and must not finalise an upgrade for the operator.
+    if (decided_) return announced_mark_;
+    statemachine::FormatLevel level = statemachine::newest_level;
+    for (const auto& [member, supported] : supported_) level = std::min(level, supported);
+    return level;
 }
 
 }  // namespace gavel::core

@@ -7,6 +7,7 @@
 
 #include "paxos/types.h"
 #include "proto/peer_message.h"
+#include "statemachine/levels.h"
 #include "statemachine/machine.h"
 
 // Where a new cluster begins. Sessions, tokens and revisions are slots. A cluster that began at
@@ -37,12 +38,20 @@ public:
     void on_base(paxos::MemberId from, const proto::BootstrapBase& message);
     void on_report(const proto::MemberReport& report);
     std::optional<statemachine::Revision> base() const;
+    // Returns the level with which to mark the directory before the first state is written, once
+    // base() has a value. This begins the new cluster's upgrade (format_upgrade.h) early enough
+    // that its state never needs a migration. The first state itself always has level 1, so members
+    // that differ in their marks still start from the same state.
+    statemachine::FormatLevel level_to_mark() const;
 
 private:
     paxos::MemberId self_;
     std::size_t initial_members_;
     std::map<paxos::MemberId, statemachine::Revision> proposals_;
+    // This holds the newest level of each peer that has proposed.
+    std::map<paxos::MemberId, statemachine::FormatLevel> supported_;
     std::optional<statemachine::Revision> decided_{};
+    statemachine::FormatLevel announced_mark_ = statemachine::first_level;
 };
 
 }  // namespace gavel::core

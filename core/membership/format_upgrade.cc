@@ -15,7 +15,9 @@ FormatUpgrade::FormatUpgrade(const Config& config, Tick now)
     : self_(config.self),
       wanted_(config.marked),
       members_{{config.self, {config.newest, config.marked}}} {
-    if (config.is_fresh) bootstrap_until_ = now + bootstrap_ms;
+    if (!config.is_fresh) return;
+    bootstrap_until_ = now + bootstrap_ms;
+    bootstrap_level_ = config.marked;  // The bootstrap may have begun the upgrade already.
 }
 
 void FormatUpgrade::on_report(MemberId from, FormatLevel newest, bool at_the_beginning) {

@@ -166,7 +166,7 @@ inline constexpr Event backups_aborted{
     "Free disk space, then repeat the backup."};
 inline constexpr Event state_migrated{
     "state-migrated", Level::info, "the state is now stored in row files",
-    "Logged once, in a new cluster and after an upgrade to format level 7 or later."};
+    "Logged once, after an upgrade from format level 6 or earlier."};
 inline constexpr Event state_migration_failed{"state-migration-failed", Level::warning,
                                               "the state remains in LMDB",
                                               "The migration to row files failed."};

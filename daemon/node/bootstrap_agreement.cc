@@ -20,6 +20,7 @@ void BootstrapAgreement::advance() {
     const auto base = bootstrap_->base();
     if (!base && Clock::now() - sent_at_ < repeat_interval) return;
     sent_at_ = Clock::now();
+    if (base) disk_.mark_now(bootstrap_->level_to_mark());
     if (base.value_or(0) != 0) member_.begin_at(*base, disk_);
     const auto message = base ? core::decided_base(member_.globals()) : bootstrap_->wish();
     for (const auto& initial : options_.initial_members) {
@@ -53,6 +54,7 @@ void BootstrapAgreement::on_report(const proto::MemberReport& report) {
 void BootstrapAgreement::send(paxos::MemberId to, proto::BootstrapBase message) const {
     message.client_address = options_.client_address;
     message.version = proto::with_levels(options_.version, statemachine::newest_level);
+    message.marked = disk_.marked();
     callbacks_.send(to, std::move(message));
 }
 

@@ -14,8 +14,8 @@
 namespace gavel::daemon {
 
 // Exchanges the messages by which the initial members agree on the first revision of a new cluster
-// (core/membership/bootstrap.h), and writes the first state. Owned by the node and used only on the
-// core thread.
+// (core/membership/bootstrap.h), marks the data directory and writes the first state. Owned by the
+// node and used only on the core thread.
 class BootstrapAgreement {
 public:
     struct Callbacks {

@@ -297,6 +297,14 @@ void Disk::mark(statemachine::FormatLevel level) {
     });
 }
 
+void Disk::mark_now(statemachine::FormatLevel level) {
+    invariant(state_is_idle(), "the state has one writer");
+    if (level <= marked_) return;
+    state_.mark(level);
+    if (log_.try_to_mark(level)) marked_ = level;
+    measure_state();
+}
+
 paxos::LearnAnswer Disk::read(const paxos::LogRead& wanted) {
     paxos::LearnAnswer answer{.from = wanted.from,
                               .oldest = log_.oldest(),
@@ -335,6 +343,7 @@ void Disk::run_aside(std::function<void()> job, std::function<void()> done) {
 Result<paxos::Durable, persistence::StorageError> Disk::found(
     const statemachine::Globals& globals) {
     state_.replace({}, globals);
+    measure_state();
     durable_applied_ = globals.applied;
     return log_.recover({globals.applied}, {globals.applied});
 }

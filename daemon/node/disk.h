@@ -80,6 +80,8 @@ public:
     // Marks the directory with that level, the state before the log: only when state_is_idle(). It
     // may find no room, and marked() then stays as it is.
     void mark(statemachine::FormatLevel level);
+    // Does the same on this thread, for an initial member that has no state yet.
+    void mark_now(statemachine::FormatLevel level);
     statemachine::FormatLevel marked() const { return marked_; }
     // Above marked() if the last run ended between the two marks.
     statemachine::FormatLevel state_marked_at_first() const { return state_marked_at_first_; }

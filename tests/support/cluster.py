@@ -98,7 +98,7 @@ class Cluster:
             assert member.serves(), f'{member.name} ended with {member.wait()}'
         for member in self.members:
             if is_new and self.volume_mib and member.gaveld == self.run.programs / 'gaveld':
-                await_that('it has settled on its volume', member.is_initialised)
+                await_that('it has reserved disk space', member.has_reserve)
 
     def start_in_tables(self) -> None:
         """Bootstraps with an older binary, so that this build keeps the state in LMDB until an upgrade."""

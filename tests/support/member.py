@@ -186,13 +186,8 @@ class Member:
             return not (self.directory / folder).exists()
         await_that('it is gone', is_gone)
 
-    def is_initialised(self) -> bool:
-        """An initial member begins with its state in LMDB tables. The migration to row files frees blocks and
-        inodes, so a volume does not stay full before it is done.
-        """
-        has_nothing_to_move = '--first-revision=1' in self.options
-        return ((has_nothing_to_move or 'state-migrated' in self.log())
-                and (self.directory / 'state/reserve').exists())
+    def has_reserve(self) -> bool:
+        return (self.directory / 'state/reserve').exists()
 
     def fill_volume(self) -> None:
         """Fills the volume to the last block, as another program would."""

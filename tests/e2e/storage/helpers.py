@@ -4,7 +4,6 @@ import signal
 import subprocess
 from collections.abc import Callable
 
-from support.asking import await_that
 from support.cluster import Cluster
 from support.member import MIB, Member
 from support.run import Run
@@ -68,14 +67,9 @@ def has_migrated(member: Member) -> bool:
     return bool(member.row_files()) and (member.directory / 'state/data.mdb').stat().st_size < MIB
 
 
-def await_files(member: Member) -> None:
-    await_that('the state is in files', lambda: has_migrated(member))
-
-
 def leader_first(cluster: Cluster) -> list[Member]:
     cluster.start()
     for member in cluster.members:
-        await_files(member)
         cluster.write('before', through=member)
     leader = cluster.leader()
     return sorted(cluster.members, key=lambda each: each is not leader)

@@ -6,7 +6,6 @@ from pathlib import Path
 
 import pytest
 
-from e2e.storage.helpers import await_files
 from support.asking import await_that
 from support.cluster import Cluster
 from support.member import Member
@@ -260,7 +259,6 @@ def test_a_member_rejects_writes_while_a_part_of_its_directory_is_moved_away(run
     with Cluster(run, 1) as cluster:
         member, = cluster.members
         cluster.start()
-        await_files(member)
         for name in 'log/journal', 'log/data.mdb', 'log', 'state':
             aside = (member.directory / name).rename(member.volume / 'aside')
 

@@ -5,7 +5,6 @@ import subprocess
 
 import pytest
 
-from e2e.storage.helpers import await_files
 from support.cluster import Cluster
 from support.member import Member
 from support.run import Run
@@ -13,7 +12,6 @@ from support.run import Run
 
 def stopped_with_a_key(cluster: Cluster) -> Member:
     cluster.start()
-    await_files(cluster.members[0])
     cluster.write('k')
     cluster.stop()
     return cluster.members[0]

@@ -4,7 +4,7 @@ import subprocess
 
 import pytest
 
-from e2e.storage.helpers import await_files, commit, expect_recovery, fail_each_call, has_migrated
+from e2e.storage.helpers import commit, expect_recovery, fail_each_call, has_migrated
 from support.asking import await_that
 from support.cluster import Cluster
 from support.levels import NEWEST
@@ -20,13 +20,32 @@ def flip_a_bit(run: Run, member: Member, which: int) -> str:
     return file.name
 
 
+@pytest.mark.smoke
+def test_a_new_cluster_starts_at_the_newest_level_in_row_files_and_never_migrates(run: Run) -> None:
+    for size, options in (1, []), (3, []), (3, ['--first-revision=1']):
+        with Cluster(run, size, options) as cluster:
+            cluster.start()
+            assert [each.status()['format_level'] for each in cluster.members] == size * [NEWEST]
+            cluster.add('learner')
+            cluster.start()
+            cluster.write('k')
+            cluster.expect_healthy()
+
+            for member in cluster.members:
+                member.await_state_written()
+            cluster.stop()
+
+            for member in cluster.members:
+                assert has_in_its_files(member, cluster.written['k'])
+                assert 'event=state-migrat' not in member.log()
+
+
 @pytest.mark.campaign
 def test_no_write_is_lost_whichever_call_of_a_commit_or_compaction_fails(run: Run) -> None:
     def scenario(_: Run, call: int, how: str) -> bool:
         with Cluster(run, 1, seam=True) as cluster:
             member, = cluster.members
             cluster.start()
-            await_files(member)
             member.seam.arm(call, how, ':root%data%state')
             for number in range(13):
                 if member.runs():
@@ -85,7 +104,6 @@ def test_a_start_rolls_back_before_a_corrupt_file_if_the_log_reaches_that_far(ru
     with Cluster(run, 1) as cluster:
         member, = cluster.members
         cluster.start()
-        await_files(member)
         for number in range(20 if run.long else 4):
             cluster.write(f'k{number}')
             assert member.stop() == 0
@@ -141,7 +159,6 @@ def test_a_shutdown_after_many_commands_waits_for_no_commit_and_loses_nothing(ru
     with Cluster(run, seam=True) as cluster:
         cluster.start()
         member = next(each for each in cluster.members if each is not cluster.leader())
-        await_files(member)
         member.seam.arm(1, 'stall-alone', '.rows.new')
         cluster.write('first')
         await_that('a commit stalls', member.seam.fired)
@@ -162,7 +179,6 @@ def test_a_shutdown_after_few_large_values_waits_for_no_commit_and_loses_nothing
     with Cluster(run, 1, seam=True) as cluster:
         member, = cluster.members
         cluster.start()
-        await_files(member)
         member.seam.arm(1, 'stall-alone', '.rows.new')
         for number in range(9):
             cluster.write(f'large-{number}', MIB)
@@ -180,7 +196,6 @@ def test_a_shutdown_writes_the_state_after_few_commands_or_without_a_log(run: Ru
     with Cluster(run, 1) as cluster:
         member, = cluster.members
         cluster.start()
-        await_files(member)
         cluster.write('few')
         assert member.stop() == 0 and has_in_its_files(member, cluster.written['few'])
 
@@ -197,7 +212,6 @@ def test_a_shutdown_needs_no_disk_space_for_its_records_of_the_peers(run: Run) -
         member = next(each for each in cluster.members if each is not cluster.leader())
         assert member.stop() == 0
         cluster.start()  # A member writes these records every 5 s, counted from its start.
-        await_files(member)
         cluster.write('heard', through=member)
         commit(member)
         member.seam.set_full(True)
@@ -209,7 +223,6 @@ def test_members_keep_writing_their_logs_when_freed_blocks_go_to_root(run: Run) 
     with Cluster(run, options=['--log-map-size=16MiB'], seam=True) as cluster:
         cluster.start()
         for member in cluster.members:
-            await_files(member)
             (member.seam.folder / 'rows-full').touch()
         cluster.write('first')
         await_that('all say so', lambda: all(each.alarm('disk-full-for-state') for each in cluster.members))

@@ -2,7 +2,7 @@
 import os
 import signal
 
-from e2e.storage.helpers import await_files, has_full_disk, serves_backup
+from e2e.storage.helpers import has_full_disk, serves_backup
 from support.asking import await_that
 from support.cluster import Cluster
 from support.member import MIB, Member
@@ -15,7 +15,6 @@ def stall_an_installation(cluster: Cluster) -> Member:
     cluster.start()
     away = cluster.members[2]
     cluster.write('before', through=away)
-    await_files(away)
     assert away.stop() == 0
     for number in range(24):  # These values are more than the log holds.
         cluster.write(f'k{number}', MIB)
@@ -71,7 +70,6 @@ def test_no_removal_relies_on_a_member_that_installs(run: Run) -> None:
 def leave_behind_with_unwritten_rows(cluster: Cluster, away: Member) -> None:
     """Makes `away` lag, with no disk space for its row files, and stops all members."""
     cluster.start()
-    await_files(away)
     (away.seam.folder / 'rows-full').touch()
     cluster.write('unwritten', MIB, away)  # Its commit takes several writes.
     cluster.await_log_of(away)
@@ -115,7 +113,6 @@ def test_a_member_that_can_write_nothing_learns_of_its_removal_and_exits_cleanly
         options = full.environment.get('ASAN_OPTIONS', os.environ.get('ASAN_OPTIONS', ''))
         full.environment = {**full.environment, 'ASAN_OPTIONS': f'{options}:detect_leaks=0'}
         cluster.start()
-        await_files(full)
         full.seam.set_full(True)
         cluster.write('large', MIB, other)
         await_that('it waits for room', lambda: has_full_disk(full))

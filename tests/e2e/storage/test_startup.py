@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from e2e.storage.helpers import await_files, is_quiet
+from e2e.storage.helpers import is_quiet
 from support.asking import await_that
 from support.cluster import Cluster
 from support.member import MIB, Member
@@ -20,7 +20,6 @@ def peak_mib(member: Member) -> int:
 def start_with_a_stalled_commit(cluster: Cluster) -> Member:
     member, = cluster.members
     cluster.start()
-    await_files(member)
     member.seam.arm(1, 'stall-alone', '.rows.new')
     cluster.write('first')
     await_that('its commit stalls', member.seam.fired)

@@ -110,6 +110,17 @@ def test_a_new_cluster_reaches_the_newest_level_unless_an_initial_member_runs_th
         expect_one_state(cluster)
 
 
+def test_a_new_cluster_with_a_member_of_the_latest_release_reaches_that_level(run: Run) -> None:
+    level = RELEASES[-1]
+    for released in 0, 2:  # The first member decides the first revision.
+        with Cluster(run) as cluster:
+            cluster.members[released].gaveld = gaveld_of(level)
+            cluster.start()
+            await_level(cluster, level)
+            change_binary(cluster, cluster.members[1], gaveld_of(level))
+            cluster.expect_healthy()
+
+
 def test_only_a_member_that_supports_the_level_joins_by_log_or_by_snapshot(run: Run) -> None:
     with Cluster(run, options=['--log-map-size=16MiB']) as cluster:
         upgrade_binaries(cluster)

@@ -265,7 +265,8 @@ def test_the_pages_of_lmdb_do_not_count_as_memory_before_or_during_the_upgrade(r
         cluster.start()
         cluster.write('before')
         subprocess.check_output([run.programs / 'gavel', 'upgrade', f'--endpoint=127.0.0.1:{member.port}'])
-        await_that('the state moves to files', member.is_initialised)
+        await_that('the state moves to files', lambda: 'state-migrated' in member.log()
+                   and member.has_reserve())
         cluster.write('after')
 
         assert member.metric('gavel_versions') == 4

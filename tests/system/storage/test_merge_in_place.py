@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from e2e.storage.helpers import await_files, commit, expect_recovery, fail_each_call, serves_backup
+from e2e.storage.helpers import commit, expect_recovery, fail_each_call, serves_backup
 from support.asking import await_that
 from support.cluster import Cluster
 from support.member import MIB, Member
@@ -174,7 +174,6 @@ def test_a_merge_in_place_survives_the_failure_of_each_call(run: Run) -> None:
         with Cluster(run, 1, seam=True, volume_mib=160) as cluster:
             member, = cluster.members
             cluster.start()
-            await_files(member)
             for count in 6, 5:
                 write_keys(cluster, count, MIB // 4)
                 commit(member)

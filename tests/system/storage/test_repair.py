@@ -6,8 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from e2e.storage.helpers import (await_files, commit, delete_prefix, expect_recovery, fail_each_call,
-                                 serves_backup)
+from e2e.storage.helpers import commit, delete_prefix, expect_recovery, fail_each_call, serves_backup
 from support.asking import await_that
 from support.cluster import Cluster
 from support.member import MIB, Member
@@ -58,7 +57,6 @@ def test_a_corrupt_file_spoils_no_backup_and_is_rebuilt(run: Run) -> None:
         with Cluster(run, seam=True) as cluster:
             member = cluster.members[0]
             cluster.start()
-            await_files(member)
             cluster.write('k', 1_000)
             merge_all(cluster, member)
             # A start could not fall back to a state before this file.
@@ -83,7 +81,6 @@ def test_a_repair_survives_the_failure_of_each_call(run: Run) -> None:
         with Cluster(run, 1, seam=True) as cluster:
             member, = cluster.members
             cluster.start()
-            await_files(member)
             for number in range(4):
                 cluster.write(f'k{number}', MIB)
             commit(member)
@@ -168,7 +165,6 @@ def test_a_member_gets_its_snapshot_from_one_whose_file_is_corrupt(run: Run) -> 
     with Cluster(run, options=['--log-map-size=16MiB']) as cluster:
         source, other, away = cluster.members
         cluster.start()
-        await_files(away)
         away.stop()
         for number in range(24):  # This writes more than the log holds.
             cluster.write(f'k{number}', MIB)
@@ -209,7 +205,6 @@ def test_a_member_repairs_a_corrupt_file_before_it_tries_a_snapshot_that_does_no
     with Cluster(run, options=['--log-map-size=16MiB'], volume_mib=400) as cluster:
         *others, away = cluster.members
         cluster.start()
-        await_files(away)
         for number in range(4):
             cluster.write(f'before{number}', MIB, away)
         assert away.stop() == 0

@@ -48,6 +48,15 @@ TEST_F(FormatUpgradeTest, IsAwaitedAtAFoundingForAMomentAtMost) {
     EXPECT_FALSE(upgrade.is_awaited({2'000}, globals));
 }
 
+TEST_F(FormatUpgradeTest, IsAwaitedByAMemberThatMarkedAtTheBootstrapAndStartsLast) {
+    FormatUpgrade upgrade({.self = {1}, .newest = 2, .marked = 2, .is_fresh = true}, {});
+    upgrade.on_report({2}, 2, false);
+    upgrade.tick({}, globals);
+    EXPECT_TRUE(upgrade.is_awaited({}, globals));
+    globals.level = 2;
+    EXPECT_FALSE(upgrade.is_awaited({}, globals));
+}
+
 TEST_F(FormatUpgradeTest, IsRecalledWhileAllCanFollow) {
     FormatUpgrade upgrade = after_a_report(false, 2, false);
     EXPECT_THAT(upgrade.alarm({FormatUpgrade::alarm_after_ms}, globals).value(),

@@ -201,6 +201,20 @@ TEST_F(BootstrapAgreementTest, EndsOnceEveryMemberHasProposedAndTheStateIsDurabl
 
     EXPECT_TRUE(sent.back().is_decided);
     EXPECT_EQ(durable_at_the_end.value_or(0), proposal.base);
+    EXPECT_EQ(sent.back().marked, statemachine::newest_level);
+    EXPECT_TRUE(disk.room().state_is_in_files);
+    EXPECT_EQ(member.globals().level, statemachine::first_level);
+}
+
+TEST_F(BootstrapAgreementTest, LeavesTheDirectoryUnmarkedBesideTheFirstRelease) {
+    const auto send = [](paxos::MemberId, const proto::PeerMessage&) {};
+    BootstrapAgreement agreement(options, member, lifecycle, disk, {send, [] {}});
+    agreement.begin();
+
+    agreement.on_report({.version = "0.1.0"});
+
+    EXPECT_EQ(disk.marked(), statemachine::first_level);
+    EXPECT_EQ(disk.state().marked(), statemachine::first_level);
 }
 
 TEST_F(DiskMonitorTest, ObservesACoreOnlyWhileThereIsOne) {

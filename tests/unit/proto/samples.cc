@@ -281,7 +281,7 @@ std::vector<PeerMessage> peer_samples() {
             {make_alarm(AlarmCode::disk_full),
              make_alarm_about(3, AlarmCode::member_unreachable, {{"name", "n3"}, {"slot", 4U}})},
             {3, 5}},
-        BootstrapBase{true, 6'000, "127.0.0.1:7400", "0.3.0"},
+        BootstrapBase{true, 6'000, "127.0.0.1:7400", "0.3.0", 8},
         Standing{.clock = 1'700'000'000'000, .marked = 2, .state = {13, 14}, .marked_too = {3, 5}},
         MemberReport{.applied = 13,
                      .client_address = "127.0.0.1:7400",

@@ -184,7 +184,7 @@ PeerMessage draw(std::size_t kind, BoundaryValues& values) {
                              values.number(), values.number(), alarms(values)};
         case 25:
             return BootstrapBase{values.either(), values.number(), values.text(label_bytes_max),
-                                 values.text(label_bytes_max)};
+                                 values.text(label_bytes_max), values.number()};
         default:
             return HandOverAsk{values.either() ? std::uint16_t{0} : std::uint16_t{65'535},
                                values.either()};
