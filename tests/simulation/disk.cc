@@ -149,17 +149,25 @@ void Disk::append(std::vector<paxos::Record> records, std::vector<core::Outgoing
 
 void Disk::begin(Transaction transaction, Time lasts, std::function<void()> done) {
     callbacks_.begins(transaction, lasts);
-    schedule_.after(lasts, [this, run = run_, done = std::move(done)] { end(run, done); });
+    if (transaction == Transaction::log || transaction == Transaction::cut)
+        log_began_at_ = schedule_.now();
+    schedule_.after(lasts, [this, transaction, run = run_, done = std::move(done)] {
+        end(transaction, run, done);
+    });
 }
 
-void Disk::end(std::uint64_t run, const std::function<void()>& done) {
+void Disk::end(Transaction transaction, std::uint64_t run, const std::function<void()>& done) {
     if (run != run_) return;
-    if (!frozen_) return done();
-    held_up_.push_back([this, run, done] { end(run, done); });
+    if (!frozen_ && has_space_for(transaction)) return done();
+    held_up_.push_back([this, transaction, run, done] { end(transaction, run, done); });
 }
 
 void Disk::thaw() {
     frozen_ = false;
+    retry_held_up();
+}
+
+void Disk::retry_held_up() {
     for (auto& ends : std::exchange(held_up_, {})) schedule_.after(0, std::move(ends));
 }
 
@@ -202,7 +210,13 @@ void Disk::on_log_durable() {
     start_log();
 }
 
-void Disk::cut(paxos::Slot through) { cut_target_ = std::max(cut_target_, through); }
+void Disk::cut(paxos::Slot through) {
+    cut_target_ = std::max(cut_target_, through);
+    if (!log_is_nearly_full()) return;
+    // A log without space keeps nothing for other members, and may get no further batch.
+    cut_target_ = std::max(cut_target_, paxos::Slot{kept_.applied});
+    start_cut();
+}
 
 void Disk::start_cut() {
     if (syncing_ || cutting_ || cut_target_ < kept_.log.cut + settings_.log_cut_at_least) return;
@@ -317,6 +331,67 @@ void Disk::take_over(const core::StateBatch& snapshot) {
     kept_.replaced = {snapshot.globals.applied};
 }
 
+// ---- Space --------------------------------------------------------------------------------------
+
+bool Disk::has_space_for(Transaction transaction) const {
+    if (transaction == Transaction::install) return shortage_ < Shortage::short_of_space;
+    if (transaction == Transaction::state) return shortage_ < Shortage::full_for_state;
+    return transaction == Transaction::cut || shortage_ < Shortage::full;
+}
+
+void Disk::set_shortage(Shortage shortage) {
+    shortage_ = shortage;
+    retry_held_up();
+}
+
+bool Disk::log_is_nearly_full() const {
+    constexpr std::size_t small_log_entries = 24;
+    return shortage_ == Shortage::small_log && kept_.log.log.size() > small_log_entries;
+}
+
+// The disk reports a large state, because the policy never rejects growth of one as small as the
+// simulated states are.
+core::DiskBudget Disk::budget() const {
+    constexpr std::uint64_t state_bytes = 4ULL << 30;
+    core::DiskBudget result{.state_bytes = state_bytes};
+    std::uint64_t free_bytes = core::DiskBudget::unlimited;
+    if (shortage_ == Shortage::filling) free_bytes = state_bytes / 2 * 7;
+    if (shortage_ == Shortage::short_of_space) free_bytes = state_bytes;
+    if (shortage_ >= Shortage::full_for_state) free_bytes = 0;
+    result.space.log.free_bytes = free_bytes;
+    result.space.state = {.file_bytes = state_bytes, .free_bytes = free_bytes};
+
+    // A state may fill half of its size limit.
+    if (schedule_.now() < state_limited_until_) {
+        result.state_map_bytes = 2 * state_bytes;
+    } else if (state_limited_until_ != 0 && schedule_.now() < state_limited_until_ + 2 * second) {
+        result.state_map_bytes = 2 * state_bytes + state_bytes / 4;
+    }
+    return result;
+}
+
+core::DiskObservation Disk::observe() const {
+    // The low limits end with the chaos, because the fault trials require that a healthy leader
+    // stays through any burst of records.
+    const bool is_chaos = schedule_.now() < settings_.chaos;
+    const Time stall =
+        (is_chaos ? settings_.stall_ms : core::DiskPolicy::Limits{}.stall_ms) * millisecond;
+    const std::size_t pending =
+        collecting_.records.size() + (syncing_ ? syncing_->records.size() : 0);
+    return {.budget = budget(),
+            .durable = kept_.applied,
+            .log_oldest = kept_.log.cut.next().number,
+            .log_is_nearly_full = log_is_nearly_full(),
+            .log_is_overloaded = is_chaos && pending > settings_.pending_records_max,
+            .log_is_stalled = (syncing_ || cutting_) && schedule_.now() - log_began_at_ >= stall,
+            .log_waits_for_space = syncing_ && !has_space_for(Transaction::log),
+            .state_is_idle = state_is_idle(),
+            .state_is_committing = !state_is_idle(),
+            .state_waits_for_space = (state_busy_ && !has_space_for(Transaction::state)) ||
+                                     (installing_ && !has_space_for(Transaction::install)),
+            .state_reserve_fails = shortage_ == Shortage::full_for_state};
+}
+
 // ---- Trouble ------------------------------------------------------------------------------------
 
 void Disk::crash() {
@@ -345,6 +420,11 @@ void Disk::crash() {
     syncing_state_.reset();
     cut_target_ = {};
     stalled_until_ = 0;
+}
+
+void Disk::heal() {
+    healed_ = true;
+    set_shortage(Shortage::none);
 }
 
 bool Disk::survives(const char* transaction) {

@@ -10,6 +10,7 @@
 
 #include "base/prng.h"
 #include "core/core.h"
+#include "core/policy/disk_policy.h"
 #include "core/snapshot/snapshot_source.h"
 #include "paxos/records.h"
 #include "proto/acquaintance.h"
@@ -47,6 +48,15 @@ struct Directory {
 class Disk {
 public:
     enum class Transaction : std::uint8_t { log, cut, state, install };
+    // From `filling` on, each shortage leaves less space on the volume than the one before.
+    enum class Shortage : std::uint8_t {
+        none,
+        small_log,  // The log may hold only a few entries.
+        filling,
+        short_of_space,  // A snapshot does not fit.
+        full_for_state,  // Commits of the state wait, too.
+        full,            // Writes to the log wait, too.
+    };
     struct Callbacks {
         // Records, durable now, in order; then what waited for them.
         std::function<void(const std::vector<paxos::Record>&)> durable{};
@@ -92,6 +102,14 @@ public:
     // The state is replaced by this one; the log is cut up to there by a second transaction.
     void install(const statemachine::Machine& snapshot, std::function<void()> done);
 
+    // Measures the disk. The caller adds what it knows of the member.
+    core::DiskObservation observe() const;
+    // A transaction does not end while there is no space for it.
+    bool has_space_for(Transaction transaction) const;
+    void set_shortage(Shortage shortage);
+    // The state is at its size limit until then, and close to it for a while afterwards.
+    void limit_state_until(Time until) { state_limited_until_ = until; }
+
     void crash();
     // An entry above the durable state becomes unreadable; false: there is none.
     bool spoil_an_entry();
@@ -101,7 +119,7 @@ public:
     // No transaction ends any more, until it is thawed.
     void freeze() { frozen_ = true; }
     void thaw();
-    void heal() { healed_ = true; }
+    void heal();
     bool is_healed() const { return healed_; }
     // Everything is lost but the boot counter.
     void forget_log();
@@ -116,7 +134,10 @@ private:
     Time write_time(std::uint64_t bytes) const;
     // `done` follows once the transaction is durable, unless there is a crash first.
     void begin(Transaction transaction, Time lasts, std::function<void()> done);
-    void end(std::uint64_t run, const std::function<void()>& done);
+    void end(Transaction transaction, std::uint64_t run, const std::function<void()>& done);
+    void retry_held_up();
+    core::DiskBudget budget() const;
+    bool log_is_nearly_full() const;
     void start_log();
     void start_cut();
     void start_state();
@@ -151,6 +172,9 @@ private:
     std::optional<core::StateBatch> installing_;
     std::uint64_t held_until_ = 0;
     paxos::Slot cut_target_{};
+    Time log_began_at_ = 0;  // Of the latest batch or cut.
+    Shortage shortage_ = Shortage::none;
+    Time state_limited_until_ = 0;
     Time stalled_until_ = 0;
     bool frozen_ = false;
     std::vector<std::function<void()>> held_up_;

@@ -49,6 +49,7 @@ void FaultTrials::run() {
     } else {
         run_majority_fault_trial();
     }
+    if (settings.shortage_every != 0) run_full_disk_trial();
     run_removal_trial();
 }
 
@@ -273,6 +274,38 @@ void FaultTrials::heal_all() {
     crashed_.clear();
     frozen_.clear();
     end_trial();
+}
+
+// ---- A full disk --------------------------------------------------------------------------------
+
+void FaultTrials::run_full_disk_trial() {
+    const Roles roles = this->roles();
+    if (roles.voters.size() < 3) return;
+    const MemberId first = prng_.chance(60) ? leadership().member : MemberId{};
+    Member& victim = *world_.find(*some_of(roles.voters, 1, first).begin());
+    if (victim.id() == leadership().member) world_.counters().count("disk of a leader full");
+
+    // A leader tries to hand over only at intervals.
+    begin_trial(roles,
+                election_timeouts(10) + second + 2 * core::Core::held_back_ms_max * millisecond);
+    start_probes(false);
+    victim.run_short(Disk::Shortage::full, forever);
+    require_service(all_but({victim.id()}), "the others go on without a member whose disk is full");
+    const auto has_yielded = [&victim] {
+        return victim.is_up() && victim.disk_condition().cannot_write() &&
+               victim.core().replica().role() != paxos::Role::leader;
+    };
+    while (!has_yielded()) {
+        expect(world_.schedule().now() < began_ + time_limit_,
+               "a member whose disk is full notices that, and does not keep leading");
+        run_for(check_every);
+    }
+    // check() ends the run if one of these writes takes too long.
+    const auto awaits_a_write = [since = world_.schedule().now()](const auto& service) {
+        return service.second.served_at <= since;
+    };
+    while (std::ranges::any_of(services_, awaits_a_write)) run_for(check_every);
+    heal_all();
 }
 
 // ---- A late promise -----------------------------------------------------------------------------

@@ -68,6 +68,7 @@ private:
     void change_roles(const Members& healthy);
     void heal_network();
     void heal_all();
+    void run_full_disk_trial();
     void run_late_promise_trial();
     void run_until_another_leads(paxos::MemberId before);
     void run_removal_trial();

@@ -1,6 +1,8 @@
 #include "tests/simulation/member.h"
 
 #include <algorithm>
+#include <array>
+#include <chrono>
 #include <iterator>
 #include <utility>
 
@@ -85,7 +87,11 @@ Member::Member(Surroundings around, paxos::MemberId id, std::uint64_t incarnatio
 void Member::start() {
     if (ended_ || runs()) return;
     const Settings& settings = around_.settings;
-    if (!others_) choose_program();
+    if (!others_) {
+        choose_program();
+        lifecycle_ = core::Lifecycle(monotonic());
+        policy_ = core::DiskPolicy(core::DiskPolicy::Limits{.stall_ms = settings.stall_ms});
+    }
     auto machine = Observer::fresh_machine(settings);
     disk_.restore(machine);
     expect(machine.globals().level <= program_, "no program meets a state beyond its level");
@@ -104,6 +110,7 @@ void Member::start() {
     }
     unmet_ = std::make_unique<statemachine::Machine>(std::move(machine));
     if (may_vote()) return make_core(std::move(*std::exchange(unmet_, {})));
+    around_.reached.count("member waited for the initial members");
     greet_founders();
 }
 
@@ -118,6 +125,7 @@ void Member::make_core(statemachine::Machine machine) {
         around_.observer.machine().globals().level == statemachine::first_level) {
         clock_leap_ms_ = 0;
     }
+    lifecycle_.start_core();
     core_ = std::make_unique<core::Core>(
         core::Core::Config{.self = id_,
                            .boot = boot,
@@ -134,6 +142,7 @@ void Member::make_core(statemachine::Machine machine) {
                            .paxos_limits = settings.paxos_limits},
         std::move(machine), disk_.recover(applied), monotonic(), wall(), std::move(replayed));
     for (const auto& [member, known] : others_->known()) core_->met({member}, known.incarnation);
+    policy_.on_core_started(observe());
     weight_paid_ = 0;
     fetched_ = {};
     fetched_rather_than_learned_ = false;
@@ -182,7 +191,17 @@ void Member::crash() {
 }
 
 void Member::drop_clients() {
-    for (auto& [ticket, answered] : std::exchange(waiting_, {})) answered(nullptr, nullptr);
+    const auto dropped = std::exchange(waiting_, {});
+    // A core that goes on will still answer these requests.
+    if (core_) {
+        for (const auto& request : dropped)
+            waiting_[request.first] = [](const core::Core*, const core::Turn::Answer*) {};
+    }
+    for (const auto& [ticket, answered] : dropped) answered(nullptr, nullptr);
+    cut_watchers();
+}
+
+void Member::cut_watchers() {
     for (auto& sink : std::exchange(sinks_, {})) sink(nullptr);
 }
 
@@ -190,6 +209,11 @@ void Member::drop_clients() {
 void Member::begin_anew_from(std::unique_ptr<statemachine::Machine> snapshot) {
     around_.trace.line(around_.schedule.now(), id_.number, "begins anew from", snapshot->applied());
     around_.observer.on_snapshot(id_, *core_, *snapshot);
+    // The patience is scaled down to the length of a simulated shortage.
+    const std::chrono::seconds patience = policy_.begin_install(core_->machine().applied());
+    const Time abandons_at =
+        around_.schedule.now() + static_cast<Time>(patience.count()) * second / 20;
+    lifecycle_.begin_install(monotonic());
     around_.observer.on_stop(id_);
     ++run_;
     core_.reset();
@@ -211,7 +235,13 @@ void Member::begin_anew_from(std::unique_ptr<statemachine::Machine> snapshot) {
     }
     if (when == 1) crash_during_ = Disk::Transaction::install;
     crashes_once_installed_ = when == 2;
-    install_once_idle();
+    // Random shortages would hardly ever meet an installation either.
+    const Settings& settings = around_.settings;
+    if (settings.shortage_every > 0 && around_.schedule.now() < settings.chaos &&
+        own_fate_.chance(20)) {
+        run_short(Disk::Shortage::short_of_space, 1 + own_fate_.below(2 * second));
+    }
+    install_once_idle(abandons_at);
 }
 
 void Member::crash_for_a_while() {
@@ -219,13 +249,20 @@ void Member::crash_for_a_while() {
     around_.schedule.after(1 + prng_.below(2 * around_.settings.down_for), [this] { start(); });
 }
 
-void Member::install_once_idle() {
+void Member::install_once_idle(Time abandons_at) {
     const std::uint64_t run = run_;
-    if (!disk_.idle()) {
-        around_.schedule.after(millisecond, [this, run] {
-            if (run == run_) install_once_idle();
+    check_disk(observe());
+    const bool fits = disk_.has_space_for(Disk::Transaction::install);
+    if (!disk_.idle() || (!fits && around_.schedule.now() < abandons_at)) {
+        around_.schedule.after(millisecond, [this, run, abandons_at] {
+            if (run == run_) install_once_idle(abandons_at);
         });
         return;
+    }
+    if (!fits) {
+        around_.reached.count("snapshot abandoned for lack of space");
+        policy_.on_install_abandoned(installing_->applied());
+        return end_install();
     }
     disk_.install(*installing_, [this, run] {
         if (run != run_) return;
@@ -234,9 +271,16 @@ void Member::install_once_idle() {
             around_.reached.count("crash after a snapshot was installed");
             return crash_for_a_while();
         }
-        installing_.reset();
-        start();
+        policy_.on_installed();
+        end_install();
     });
+}
+
+// The member starts again from the state that is on its disk now.
+void Member::end_install() {
+    lifecycle_.end_install();
+    installing_.reset();
+    start();
 }
 
 bool Member::crash_point(const char* where) {
@@ -315,6 +359,15 @@ void Member::freeze_disk() {
     disk_.freeze();
 }
 
+void Member::run_short(Disk::Shortage shortage, Time lasts) {
+    around_.trace.line(around_.schedule.now(), id_.number, "disk runs short",
+                       static_cast<unsigned>(shortage), lasts);
+    disk_.set_shortage(shortage);
+    around_.schedule.after(lasts, [this, number = ++shortages_] {
+        if (number == shortages_) disk_.set_shortage(Disk::Shortage::none);
+    });
+}
+
 void Member::jump_clock(std::int64_t by_ms) {
     around_.trace.line(around_.schedule.now(), id_.number, "clock jumps", by_ms);
     around_.reached.count(by_ms < 0 ? "clock jumped back" : "clock jumped ahead");
@@ -358,6 +411,7 @@ void Member::tend_mark() {
         std::max(core_->mark_wanted(), disk_.directory().state_marked);
     if (level <= disk_.directory().marked || !disk_.state_is_idle() || marks_in_run_ == run_)
         return;
+    if (policy_.cannot_write()) return;
     marks_in_run_ = run_;
     around_.schedule.after(
         1 + own_fate_.below(4 * around_.settings.sync), [this, level, run = run_] {
@@ -383,7 +437,14 @@ void Member::restart_once_crashed() {
 }
 
 void Member::begin_shutdown() {
-    enter([](core::Core& core) { core.begin_shutdown(); });
+    if (!core_) return;
+    lifecycle_.announce_shutdown();
+    expect(!is_ready(), "a member that has announced its shutdown is not ready");
+    enter([this](core::Core& core) {
+        around_.reached.count("graceful shutdown begun");
+        lifecycle_.leave();
+        core.begin_shutdown();
+    });
 }
 
 void Member::spoil_disk() {
@@ -508,6 +569,7 @@ void Member::on_farewell(const proto::Farewell& farewell) {
         around_.reached.count("farewell of a stranger");
         return;
     }
+    if (farewell.why == proto::Farewell::Why::removed && !lifecycle_.retire()) return;
     around_.trace.line(around_.schedule.now(), id_.number, "ends, told by", farewell.hello.member);
     around_.reached.count(farewell.why == proto::Farewell::Why::removed
                               ? "removed member told so"
@@ -564,6 +626,8 @@ void Member::receive(paxos::MemberId from, std::string bytes) {
         expect(message.has_value(), "what a member encoded another can decode");
         // As the sender's connection does.
         if (proto::level_of(*message) > program_) return;
+        if (policy_.drops(*message, observe(), core.replica().chosen_prefix()))
+            return around_.reached.count("message dropped for the disk");
         around_.trace.line(around_.schedule.now(), id_.number, "receives from", from.number,
                            message->index(), bytes.size());
         core.receive(from, std::move(*message));
@@ -594,17 +658,19 @@ void Member::tick() {
         if (run == run_) tick();
     });
     const std::uint64_t run = run_;
-    core_->spare_room(around_.schedule.now() < lacks_room_until_);
-    // Storage stays low for a while after the shortage.
-    core_->on_low_storage(lacks_room_until_ != 0 &&
-                          around_.schedule.now() < lacks_room_until_ + 2'000 * millisecond);
+    const core::DiskObservation before = observe();
+    check_disk(before);
     core_->tick(monotonic(), wall());
+    core_->on_overload(before.log_is_overloaded);
     turn();
     if (run != run_) return;
     tend_mark();
     const Time now = around_.schedule.now();
+    const core::DiskObservation seen = observe();
     if (disk_.state_is_idle() && core_->dirty_rows() > 0 &&
-        now - state_handed_at_ >= around_.settings.state_commit_every) {
+        (now - state_handed_at_ >= around_.settings.state_commit_every || seen.log_is_nearly_full ||
+         policy_.needs_state_size(seen))) {
+        policy_.on_commit_begun(seen);
         state_handed_at_ = now;
         weight_paid_ = 0;
         const bool mends = core_->machine().applied() % 16 == 0;  // As after damage to a file.
@@ -630,12 +696,63 @@ void Member::tick() {
     }
 }
 
+// ---- The policies -------------------------------------------------------------------------------
+
+core::DiskObservation Member::observe() const {
+    core::DiskObservation seen = disk_.observe();
+    seen.now = monotonic();
+    seen.applied = globals().applied;
+    seen.is_installing = lifecycle_.phase() == core::Lifecycle::Phase::installing;
+    if (core_) seen.core = core::observe_core(*core_);
+    return seen;
+}
+
+void Member::check_disk(const core::DiskObservation& seen) {
+    // These follow the order of core::DiskState.
+    constexpr std::array states{"disk normal again",       "disk filling", "disk short of space",
+                                "disk full for the state", "disk full",    "disk lost a file"};
+    const core::DiskTransition transition = policy_.tick(seen);
+    if (transition.from != transition.to) {
+        const char* state = states.at(static_cast<std::size_t>(transition.to));
+        around_.trace.line(around_.schedule.now(), id_.number, state);
+        around_.reached.count(state);
+    }
+    if (core_ && (transition.became_full() || transition.fell_behind))
+        expect(!is_ready(), "a member that cannot write or is left behind is not ready");
+    if (transition.fell_behind) {
+        around_.reached.count("member left behind by its disk");
+        drop_clients();
+    }
+
+    using Stall = core::DiskCondition::Stall;
+    const Stall stall = policy_.assess(seen).stall;
+    if (stall == Stall::stalled) around_.reached.count("disk reported as stalled");
+    if (stall == Stall::jammed) around_.reached.count("disk reported as jammed");
+    if (seen.log_is_overloaded) around_.reached.count("log overloaded");
+    if (seen.log_is_nearly_full) around_.reached.count("log nearly full");
+}
+
+bool Member::is_ready() const {
+    core::Status status = core_->status();
+    const auto wait = lifecycle_.wait({.can_write = !policy_.cannot_write(),
+                                       .has_state = globals().leader_start != 0,
+                                       .awaits_first_upgrade = core_->awaits_first_upgrade()});
+    lifecycle_.add_startup_to(status, wait, id_.number <= around_.settings.members);
+    policy_.add_to(status, observe(), std::nullopt);
+    lifecycle_.add_shutdown_to(status);
+    return status.ready;
+}
+
 // ---- Turns --------------------------------------------------------------------------------------
 
 void Member::turn() {
     turn_scheduled_ = false;
     for (auto& input : std::exchange(inbox_, {})) input.take(*core_);
 
+    const core::DiskObservation seen = observe();
+    policy_.steer(*core_, seen);
+    if (seen.core->has_snapshot && policy_.assess(seen).holds_snapshot())
+        around_.reached.count("snapshot waited for a commit");
     if (auto early = core_->hand_on()) {
         const std::uint64_t run = run_;
         around_.reached.count("records and messages handed on before executing");
@@ -645,9 +762,6 @@ void Member::turn() {
                .at_once = std::move(early->at_once)});
         if (run != run_) return;
     }
-    const bool holds_a_snapshot = core_->snapshot_sink().is_complete() && !disk_.state_is_idle();
-    if (holds_a_snapshot) around_.reached.count("snapshot waited for a commit");
-    core_->put_snapshots_off(holds_a_snapshot);
     core::Turn turn = core_->end_turn();
     invariant(!turn.diverged, "no member finds its state different from the others'");
     // It joined while a rise was under way, or was removed before: the observer demands the marks
@@ -660,7 +774,7 @@ void Member::turn() {
     }
     invariant(turn.undecodable.empty(), "every member can decode what is chosen");
     around_.observer.on_turn(id_, *core_, turn);
-    if (turn.retired) {
+    if (turn.retired && lifecycle_.retire()) {
         around_.reached.count("removed member ended");
         around_.trace.line(around_.schedule.now(), id_.number, "ends");
         ended_ = true;
@@ -672,6 +786,10 @@ void Member::turn() {
         enter([](core::Core&) {});
     }
     spend(std::move(turn));
+    if (core_ && core_->has_left() && lifecycle_.execute_last_slot()) {
+        around_.reached.count("removed member executed its last slot");
+        cut_watchers();
+    }
     pay_for_execution();
 }
 
@@ -690,6 +808,7 @@ void Member::spend(core::Turn turn) {
     disk_.append(std::move(turn.records), std::move(turn.once_durable));
     if (run != run_ || crash_point("crash before messages leave")) return;
     for (const auto& outgoing : turn.at_once) {
+        if (policy_.withholds(outgoing.message)) continue;
         send(outgoing.to, outgoing.message);
         if (crash_point("crash between two messages")) return;
     }
@@ -704,7 +823,9 @@ void Member::spend(core::Turn turn) {
     }
     for (const auto& [from, ask] : turn.snapshot_asks) source_->on_ask(from, ask, monotonic());
     if (crash_point("crash after a turn")) return;
-    if (turn.snapshot) begin_anew_from(std::move(turn.snapshot));
+    if (!turn.snapshot) return;
+    if (lifecycle_.is_leaving()) return drop_clients();
+    begin_anew_from(std::move(turn.snapshot));
 }
 
 void Member::send(paxos::MemberId to, const proto::PeerMessage& message) {

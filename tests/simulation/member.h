@@ -11,6 +11,8 @@
 #include "base/prng.h"
 #include "core/core.h"
 #include "core/membership/acquaintances.h"
+#include "core/policy/disk_policy.h"
+#include "core/policy/lifecycle.h"
 #include "tests/simulation/disk.h"
 #include "tests/simulation/member_addresses.h"
 #include "tests/simulation/network.h"
@@ -21,9 +23,9 @@
 
 namespace gavel::simulation {
 
-// One member: the production core, driven as daemon/node/node.cc does, on a simulated disk and
-// network. Crashes at any point between two things that it does, and starts again from what is
-// durable.
+// One member: the production core, life cycle and disk policy, driven as daemon/node/node.cc does,
+// on a simulated disk and network. Crashes at any point between two things that it does, and starts
+// again from what is durable.
 class Member {
 public:
     // What all members share.
@@ -53,6 +55,8 @@ public:
     // It has a core, or will have one: a snapshot is being installed, or it has to meet others.
     bool runs() const { return core_ != nullptr || installing_ || unmet_; }
     const core::Core& core() const { return *core_; }
+    // Only while it is up.
+    core::DiskCondition disk_condition() const { return policy_.assess(observe()); }
 
     void start();
     void crash();
@@ -64,6 +68,8 @@ public:
     void pause(Time lasts);
     void stall_disk(Time lasts);
     void freeze_disk();
+    // The shortage replaces any earlier one, and outlives a crash.
+    void run_short(Disk::Shortage shortage, Time lasts);
     void jump_clock(std::int64_t by_ms);
     void leap_clock(std::int64_t wrong_by_ms);
     // The newest level that its program knows. Another one takes effect at the next start.
@@ -72,8 +78,8 @@ public:
     // As a newcomer's directory is, before its first start.
     void mark(statemachine::FormatLevel level);
     void begin_upgrade();
-    // In its state's environment.
-    void lack_room(Time lasts) { lacks_room_until_ = around_.schedule.now() + lasts; }
+    // Its state is at the size limit for so long.
+    void lack_room(Time lasts) { disk_.limit_state_until(around_.schedule.now() + lasts); }
     void begin_shutdown();
     void spoil_disk();
     bool spoil_an_executed_entry(std::uint64_t which) {
@@ -131,11 +137,16 @@ private:
     void turn();
     void spend(core::Turn turn);
     void tick();
+    core::DiskObservation observe() const;
+    void check_disk(const core::DiskObservation& seen);
+    bool is_ready() const;
     void begin_anew_from(std::unique_ptr<statemachine::Machine> snapshot);
-    void install_once_idle();
+    void install_once_idle(Time abandons_at);
+    void end_install();
     void crash_for_a_while();
     void restart_once_crashed();
     void drop_clients();
+    void cut_watchers();
     void send(paxos::MemberId to, const proto::PeerMessage& message);
     void release(std::vector<core::Outgoing> messages);
     void answer(const core::Turn::Answer& answer);
@@ -160,6 +171,9 @@ private:
 
     std::uint64_t run_ = 0;  // Changed by start and crash: what was scheduled before is void.
     std::unique_ptr<core::Core> core_;
+    // These two last as long as a process does, across installations.
+    core::Lifecycle lifecycle_{paxos::Tick{}};
+    core::DiskPolicy policy_;
     bool ended_ = false;
     std::optional<core::Acquaintances> others_;
     std::unique_ptr<statemachine::Machine> unmet_;  // Until it has met every founder.
@@ -175,7 +189,7 @@ private:
     std::vector<std::vector<core::Outgoing>> held_back_;  // While it was paused.
     Time state_handed_at_ = 0;
     std::uint64_t weight_paid_ = 0;  // Of what the core executed since then.
-    Time lacks_room_until_ = 0;
+    std::uint64_t shortages_ = 0;    // Only the latest one ends by its timer.
     std::int64_t clock_offset_ms_ = 0;
     std::int64_t clock_leap_ms_ = 0;
     std::int64_t clock_drift_percent_ = 0;

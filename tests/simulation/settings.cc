@@ -248,6 +248,17 @@ void set_consul(Settings& settings) {
     if (prng.chance(50)) settings.consul_clients = prng.between(2, 4);
 }
 
+// Shortages of disk space, and limits so low that slow and stalled disks pass them. These draws
+// have their own generator, too.
+void set_shortages(Settings& settings) {
+    Prng prng(settings.seed ^ 0x7368'6f72'74ULL);
+    if (!prng.chance(30)) return;
+    settings.shortage_every = prng.between(1'000, 5'000) * millisecond;
+    settings.shortage_lasts = prng.between(200, 3'000) * millisecond;
+    settings.stall_ms = prng.between(300, 1'500);
+    settings.pending_records_max = prng.between(16, 128);
+}
+
 void set_clients(Settings& settings, Prng& prng) {
     settings.clients = prng.between(2, 10);
     if (prng.chance(20)) settings.clients = prng.between(10, 30);
@@ -290,6 +301,7 @@ Settings Settings::of_seed(std::uint64_t seed) {
     set_levels(settings);
     set_idempotency(settings);
     set_consul(settings);
+    set_shortages(settings);
     return settings;
 }
 

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "core/core.h"
+#include "core/policy/disk_policy.h"
 #include "statemachine/limits.h"
 #include "tests/simulation/trace.h"
 
@@ -88,6 +89,11 @@ struct Settings {
     Time slow{};
     Time stall_every{};
     Time stall_lasts{};
+    Time shortage_every{};  // A member's volume or log runs out of space.
+    Time shortage_lasts{};
+    // During the chaos, a log counts as stalled or as overloaded beyond these two limits.
+    std::uint64_t stall_ms = core::DiskPolicy::Limits{}.stall_ms;
+    std::uint64_t pending_records_max = UINT64_MAX;
     Time state_commit_every{};
     std::uint64_t log_kept{};
     std::uint64_t log_cut_at_least{};

@@ -126,6 +126,7 @@ void World::begin_troubles() {
     every(settings_.pause_every, [this] { pause(); });
     every(settings_.stall_every,
           [this] { member(prng_.next()).stall_disk(1 + prng_.below(2 * settings_.stall_lasts)); });
+    every(settings_.shortage_every, [this] { cause_a_shortage(); });
     every(settings_.clock_jump_every, [this] {
         const auto by_ms = static_cast<std::int64_t>(prng_.below(120'000)) - 60'000;
         member(prng_.next()).jump_clock(by_ms);
@@ -218,6 +219,18 @@ void World::pause() {
     const std::uint16_t leader = observer_.leading().member.number;
     Member& one = member(leader != 0 && prng_.chance(50) ? leader - 1U : prng_.next());
     one.pause(1 + prng_.below(2 * settings_.pause_lasts));
+}
+
+// The leader is chosen most often, because it has to hand over.
+void World::cause_a_shortage() {
+    using Shortage = Disk::Shortage;
+    constexpr std::array shortages{Shortage::small_log,      Shortage::filling,
+                                   Shortage::short_of_space, Shortage::full_for_state,
+                                   Shortage::full,           Shortage::full};
+    const std::uint16_t leader = observer_.leading().member.number;
+    Member& one = member(leader != 0 && prng_.chance(50) ? leader - 1U : prng_.next());
+    const Shortage shortage = shortages.at(prng_.below(shortages.size()));
+    one.run_short(shortage, 1 + prng_.below(2 * settings_.shortage_lasts));
 }
 
 void World::partition() {

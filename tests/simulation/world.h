@@ -77,6 +77,7 @@ private:
     void restart_later(Member& member);
     void restart(Member& member);
     void pause();
+    void cause_a_shortage();
     void partition();
     void hand_over();
     void ask_for_a_hand_over();

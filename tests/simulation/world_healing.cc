@@ -176,12 +176,20 @@ void World::demand_agreement() {
                    replica.ballot().number() < state.globals().reading.ballot;
         });
     };
+    const auto disks_are_normal = [&] {
+        return std::ranges::all_of(members_, [&](const auto& member) {
+            if (!is_member(*member) || !member->is_up()) return true;
+            const core::DiskCondition disk = member->disk_condition();
+            return disk.state == core::DiskState::normal && !disk.stands_still() &&
+                   !disk.holds_back;
+        });
+    };
     const auto settled = [&] {
         return state.sessions().empty() && state.ending_sessions().empty() &&
                state.globals().epochs.size() == 1 && !waits_for_a_vote() &&
                !is_finalisation_pending() && !ages_stand_still() && !state.access()->next_expiry;
     };
-    while (schedule_.now() < deadline && (!all_agree() || !settled())) {
+    while (schedule_.now() < deadline && (!all_agree() || !settled() || !disks_are_normal())) {
         run_until(schedule_.now() + 100 * millisecond);
     }
     for (const auto& member : members_) {
@@ -190,6 +198,7 @@ void World::demand_agreement() {
         throw Failure(is_member(*member) ? "healed, all members agree"
                                          : "healed, a member that was removed ends");
     }
+    expect(disks_are_normal(), "healed, every disk policy returns to its normal state");
     expect(!is_finalisation_pending(), "healed, a rise that has begun is done");
     expect(!ages_stand_still(), "healed, things age by the leader's clock");
     expect(!waits_for_a_vote(), "healed, a newcomer that is to vote does");

@@ -40,6 +40,10 @@ void ScriptedCluster::run_for(std::uint64_t duration_ms) {
             while (!member.frozen && !unreported.empty() && unreported.begin()->first <= now_)
                 member.core->on_log_commit(unreported.extract(unreported.begin()).mapped());
             member.core->tick(now_, wall_);
+            if (member.seen) {
+                member.policy.tick(observe(member));
+                member.core->on_overload(member.seen->log_is_overloaded);
+            }
             if (!member.has_unsynced) {
                 member.core->on_state_durable(member.core->machine().applied());
             }
@@ -96,6 +100,13 @@ void ScriptedCluster::report_progress(Id from, Id to) {
     settle();
 }
 
+core::DiskObservation ScriptedCluster::observe(const Member& member) const {
+    core::DiskObservation seen = *member.seen;
+    seen.now = now_;
+    seen.core = core::observe_core(*member.core);
+    return seen;
+}
+
 void ScriptedCluster::settle() {
     int rounds = 0;
     while (take_turns() || deliver()) {
@@ -111,6 +122,7 @@ bool ScriptedCluster::take_turns() {
     const std::size_t before = in_flight_.size();
     for (auto& [id, member] : members_) {
         if (member.stopped) continue;
+        if (member.seen) member.policy.steer(*member.core, observe(member));
         core::Turn turn = member.core->end_turn();
         EXPECT_FALSE(turn.diverged) << "member " << id;
         member.core->check_invariants();
@@ -154,7 +166,13 @@ bool ScriptedCluster::deliver() {
         any = true;
         const auto receiver = members_.find(to);
         if (receiver == members_.end() || receiver->second.stopped || is_lost(in_flight)) continue;
-        receiver->second.core->receive({in_flight.from}, std::move(in_flight.outgoing.message));
+        Member& member = receiver->second;
+        if (member.seen && to != in_flight.from &&
+            member.policy.drops(in_flight.outgoing.message, observe(member),
+                                member.core->replica().chosen_prefix())) {
+            continue;
+        }
+        member.core->receive({in_flight.from}, std::move(in_flight.outgoing.message));
     }
     return any;
 }

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "core/core.h"
+#include "core/policy/disk_policy.h"
 
 namespace gavel::scenarios {
 
@@ -59,6 +60,8 @@ public:
     void thaw_disk(Id id);
     // Makes each commit take this long. Writes that arrive during a commit share the next one.
     void slow_disk(Id id, std::uint64_t commit_ms) { members_.at(id).disk.commit_ms = commit_ms; }
+    // From now on, a disk policy steers the member by this observation.
+    void observe_disk(Id id, const core::DiskObservation& seen) { members_.at(id).seen = seen; }
     // Delays the messages in one direction.
     void delay(Id from, Id to, std::uint64_t by_ms) { delays_[{from, to}] = by_ms; }
 
@@ -108,6 +111,8 @@ private:
         bool frozen{};
         bool has_unsynced{};                 // This is set while records wait for the frozen disk.
         std::vector<core::Outgoing> held{};  // These messages wait for those records.
+        std::optional<core::DiskObservation> seen{};
+        core::DiskPolicy policy{};
     };
     struct InFlight {
         Id from{};
@@ -115,6 +120,7 @@ private:
         paxos::Tick at{};  // The message is not delivered before this time.
     };
 
+    core::DiskObservation observe(const Member& member) const;
     void settle();
     void post(Id from, core::Outgoing outgoing, paxos::Tick at);
     bool take_turns();
