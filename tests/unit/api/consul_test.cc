@@ -193,7 +193,7 @@ TEST(ConsulIds, MatchOnlyUuidsThatGavelIssued) {
     std::string uuid = consul::uuid_of(7);
     EXPECT_EQ(*consul::parse_session_uuid(uuid), 7U);
 
-    uuid.current() = '8';
+    uuid.back() = '8';
     EXPECT_EQ(*consul::parse_session_uuid(uuid), statemachine::unknown_session);
     EXPECT_FALSE(consul::parse_session_uuid("7"));
 }
