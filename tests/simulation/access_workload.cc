@@ -30,10 +30,14 @@ void AccessWorkload::act(Member& member) {
     const auto& tables = *member.core().machine().access();
     if (!tables.is_on()) return submit(member, ChangeAccess{EnableAccess{}}, at_socket);
     if (prng_.chance(tables.tokens.size() < 3 ? 70 : 15)) {
-        return submit(member, change(), prng_.chance(90) ? at_socket : random_caller());
+        const ChangeAccess command = change();
+        return submit(member, command, prng_.chance(90) ? at_socket : random_caller());
     }
     if (prng_.chance(15)) return read(member, random_caller());
-    if (sessions_.empty() || prng_.chance(25)) return submit(member, work(0), random_caller());
+    if (sessions_.empty() || prng_.chance(25)) {
+        const Command command = work(0);
+        return submit(member, command, random_caller());
+    }
     auto [session, caller] = sessions_[prng_.below(sessions_.size())];
     if (prng_.chance(20)) caller = random_caller();
     if (prng_.chance(25)) return keep_alive(member, caller, session);

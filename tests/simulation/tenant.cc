@@ -80,7 +80,8 @@ void Tenant::squeeze() {
     if (every == 0) return;
     world_.schedule().after(squeeze_prng_.below(2 * every) + 1, [this] {
         if (world_.is_healed()) return;
-        ask(world_.member(squeeze_prng_.next()), tight());
+        Member& member = world_.member(squeeze_prng_.next());
+        ask(member, tight());
         squeeze();
     });
 }
@@ -144,7 +145,8 @@ Transact Tenant::transaction(const core::Core& core) {
         do {
             const std::uint64_t dice = squeeze_prng_.below(10);
             if (dice < 6) {
-                PutKey put = judged(core, key(), squeeze_prng_.below(60));
+                const std::string name = key();
+                PutKey put = judged(core, name, squeeze_prng_.below(60));
                 operations.emplace_back(PutOperation{
                     .key = put.key, .value = std::move(put.value), .schema = put.schema});
             } else {
