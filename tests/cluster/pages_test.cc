@@ -84,7 +84,6 @@ const std::vector<Untyped> untyped{
     {"docs/performance.md", "cmake --preset release", "builds"},
     {"docs/performance.md", "bench/compare ", "a benchmark"},
     {"docs/performance.md", "bench/compare ", "a benchmark"},
-    {"docs/performance.md", "bench/compare ", "a benchmark"},
     {"docs/performance.md", "bench/sustained freeze", "a benchmark"},
     {"docs/performance.md", "bench/sustained exactly-once", "a benchmark"},
     {"docs/performance.md", "bench/sustained plain-keys", "a benchmark"},
