@@ -15,7 +15,7 @@
 #include "base/hash.h"
 #include "base/prefetch.h"
 #include "persistence/failure.h"
-#include "persistence/state/descriptor.h"
+#include "persistence/descriptor.h"
 #include "proto/codec.h"
 
 namespace gavel::persistence {

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "persistence/state/descriptor.h"
+#include "persistence/descriptor.h"
 #include "persistence/state/space_reserve.h"
 #include "persistence/volume.h"
 

@@ -6,7 +6,7 @@
 #include <mutex>
 #include <optional>
 
-#include "persistence/state/descriptor.h"
+#include "persistence/descriptor.h"
 #include "persistence/volume.h"
 
 namespace gavel::persistence {

@@ -1,4 +1,4 @@
-#include "persistence/state/descriptor.h"
+#include "persistence/descriptor.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
