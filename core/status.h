@@ -79,8 +79,7 @@ struct Status {
     std::uint64_t volume_free_bytes{};   // This is the volume of the data directory.
     std::uint64_t state_memory_bytes{};  // This is an estimate.
     std::uint64_t state_memory_bytes_max{};
-    std::uint64_t
-        memory_used_bytes{};  // This refers to the limit that is closest to being reached.
+    std::uint64_t memory_used_bytes{};  // This refers to the tightest limit.
     std::uint64_t memory_limit_bytes{};
     std::uint64_t history_floor{};
     std::uint64_t idempotency_keys{};

@@ -1,5 +1,8 @@
 #pragma once
 
+#include <cstdint>
+#include <vector>
+
 #include "core/context.h"
 #include "core/leader/cluster_clock.h"
 #include "core/membership/format_upgrade.h"
@@ -22,5 +25,9 @@ struct StatusSources {
 // Builds the status with its alarms. Core adds its counters, and the driver adds what it knows
 // about disks and connections.
 Status build_status(const StatusSources& from);
+
+// Adds a warning from 80 % of `limit`, and a critical alarm from 95 %.
+void add_alarm_of_use(std::vector<Alarm>& alarms, AlarmCode code, std::uint64_t used,
+                      std::uint64_t limit, AlarmValues values = {});
 
 }  // namespace gavel::core

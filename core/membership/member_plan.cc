@@ -238,7 +238,7 @@ std::string reason_not_live(const PlannedMember& each) {
     if (each.needs_snapshot) return called(each.member) + " has not installed its snapshot yet";
     if (!each.lag) return called(each.member) + " has not reported its progress";
     return called(each.member) + " is " + count(static_cast<std::size_t>(*each.lag), "slot") +
-           " behind; the maximum is " + std::to_string(caught_up_lag_max) + "";
+           " behind; the maximum is " + std::to_string(caught_up_lag_max);
 }
 
 // Each clause begins with "; ".
@@ -290,7 +290,7 @@ void judge_voters(const Status& status, const MemberList& present, MemberPlan& p
         reasons.push_back({Level::warning, "fewer-faults-tolerated",
                            "the cluster would tolerate the loss of " +
                                std::to_string(after.faults_tolerated()) + " instead of " +
-                               count(plan.before.faults_tolerated(), "voter") + ""});
+                               count(plan.before.faults_tolerated(), "voter")});
     }
     if (after.ids.size() % 2 == 0) {
         reasons.push_back({Level::warning, "even-voters",

@@ -1,12 +1,11 @@
 #include "core/policy/disk_policy.h"
 
 #include <algorithm>
-#include <cstddef>
 #include <utility>
 #include <variant>
 
 #include "alarms/catalogue.h"
-#include "core/alarms.h"
+#include "core/status_builder.h"
 
 namespace gavel::core {
 namespace {

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -50,8 +49,7 @@ private:
     std::map<statemachine::Revision, Place> places_;
     std::map<std::uint64_t, paxos::Tick> unexecuted_;  // Maps tickets to arrival times.
     paxos::Tick checked_at_{};
-    paxos::Tick
-        observing_since_{};  // Since then, this member has neither paused nor dropped a wait.
+    paxos::Tick observing_since_{};  // This member has neither paused nor dropped a wait since.
 };
 
 }  // namespace gavel::core

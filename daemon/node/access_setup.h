@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-#include "core/gateway.h"
+#include "core/status.h"
 #include "daemon/node/clients.h"
 #include "daemon/node/local_member.h"
 #include "daemon/node/node_options.h"

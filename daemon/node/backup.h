@@ -6,6 +6,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "base/address.h"
 #include "base/framed_file.h"
@@ -29,8 +30,29 @@ struct BackupHeader {
     bool operator==(const BackupHeader&) const = default;
 };
 
-// Writes one, a piece at a time, from a snapshot of the state. Pieces are read by one thread at a
-// time; closed by another one, it gives no more of them.
+// Wraps a snapshot that is read once, from its first row to its last, and fails unless the rows
+// match the hash in its globals. The checksums of single rows are not enough, because a corrupt
+// file can lose valid rows or show stale ones. A member verifies the snapshots that it fetches, but
+// a backup is not loaded until it is needed. Only one thread uses it at a time.
+class CheckedSnapshot final : public core::SnapshotReader {
+public:
+    explicit CheckedSnapshot(std::unique_ptr<core::SnapshotReader> snapshot)
+        : snapshot_(std::move(snapshot)) {}
+
+    std::uint64_t applied() const override { return snapshot_->applied(); }
+    statemachine::FormatLevel level() const override { return snapshot_->level(); }
+    std::optional<proto::SnapshotChunk> read(const statemachine::RowKey& after) override;
+
+private:
+    bool verify(const proto::SnapshotChunk& chunk);
+
+    std::unique_ptr<core::SnapshotReader> snapshot_;
+    statemachine::RowKey last_{};
+    std::uint64_t rows_hash_ = 0;
+};
+
+// Writes a backup, a piece at a time, from a snapshot of the state. Pieces are read by one thread
+// at a time; closed by another one, it gives no more of them.
 class BackupWriter {
 public:
     BackupWriter(std::unique_ptr<core::SnapshotReader> snapshot, BackupHeader header);

@@ -1,14 +1,12 @@
 #include "daemon/node/disk.h"
 
 #include <algorithm>
-#include <iterator>
 #include <memory>
 #include <utility>
 
 #include "base/append_all.h"
 #include "base/invariant.h"
 #include "daemon/logging/log.h"
-#include "daemon/node/machine_loading.h"
 #include "daemon/node/row_order.h"
 #include "proto/codec.h"
 
@@ -62,6 +60,17 @@ private:
 };
 
 }  // namespace
+
+std::optional<persistence::StorageError> load_machine(const persistence::StateStore& state,
+                                                      statemachine::Machine& machine) {
+    const auto globals = state.load_prepared(
+        [&machine](statemachine::PreparedRows rows) { machine.load_prepared(std::move(rows)); });
+    if (!globals) return globals.error();
+    if (!*globals || machine.finish_load(**globals)) return std::nullopt;
+    return persistence::StorageError{
+        .what = "the state on disk is corrupt: its hash or its membership epochs are invalid",
+        .is_final = true};
+}
 
 Disk::Disk(persistence::LogStore log, persistence::StateStore state,
            statemachine::Revision durable_applied, Post post)
@@ -136,7 +145,6 @@ void Disk::start_log() {
 void Disk::on_log_durable(Batch batch) {
     log_busy_ = false;
     durable_ = handed_;
-    ++commits_;
     const auto took = std::chrono::steady_clock::now() - log_began_at_;
     if (committed) committed(std::chrono::floor<std::chrono::milliseconds>(took));
     waiting_bytes_ -= batch.bytes;

@@ -20,6 +20,10 @@
 
 namespace gavel::daemon {
 
+// Loads the stored state into an empty machine. The machine stays empty if the store is new.
+std::optional<persistence::StorageError> load_machine(const persistence::StateStore& state,
+                                                      statemachine::Machine& machine);
+
 // The two environments and their writers, as the core thread sees them. While one batch of the log
 // is being synced the next one collects (group commit); messages that rest on a batch come back
 // when it is durable. Meanwhile a third thread keeps the log: moves what stands in its journal to
@@ -133,7 +137,7 @@ public:
         return !log_busy_ && !keeping_ && notes_.is_idle() && collecting_.empty() &&
                (state_is_idle() || may_be_left);
     }
-    std::uint64_t commits() const { return commits_; }
+    std::uint64_t commits() const { return durable_; }
     persistence::LogStore& log() { return log_; }
     const persistence::LogStore& log() const { return log_; }
     const persistence::StateStore& state() const { return state_; }
@@ -177,7 +181,6 @@ private:
     bool is_state_left_behind_ = false;
     std::uint64_t handed_ = 0;   // Batches given to the log's writer.
     std::uint64_t durable_ = 0;  // ... and known durable.
-    std::uint64_t commits_ = 0;
     std::optional<core::StateBatch> held_state_;
     std::uint64_t state_bytes_coming_ = 0;
     std::uint64_t held_until_ = 0;  // The batch that must be durable first.

@@ -1,22 +1,35 @@
 #include "daemon/node/disk_monitor.h"
 
-#include <chrono>
-#include <cstdint>
-#include <functional>
+#include <sys/prctl.h>
+
+#include <memory>
+#include <vector>
 
 #include "daemon/logging/alarm_log.h"
 #include "daemon/logging/log.h"
 #include "daemon/node/clock.h"
 
 namespace gavel::daemon {
+namespace {
+
+void restrict_huge_pages(const core::MemoryPolicy& policy) {
+    if (!policy.affords_huge_pages()) ::prctl(PR_SET_THP_DISABLE, 1UL, 0UL, 0UL, 0UL);
+}
+
+}  // namespace
 
 static_assert(Disk::stall_time == std::chrono::milliseconds(core::DiskPolicy::Limits{}.stall_ms));
 
+void DiskMonitor::prepare_process() {
+    core::MemoryPolicy policy;
+    policy.observe(read_memory_limits("/"));
+    restrict_huge_pages(policy);
+}
+
 DiskMonitor::DiskMonitor(const LocalMember& member, const core::Lifecycle& lifecycle, Disk& disk)
-    : member_(member),
-      lifecycle_(lifecycle),
-      disk_(disk),
-      memory_(policy_.memory(), std::bind_front(&Disk::run_aside, &disk)) {}
+    : member_(member), lifecycle_(lifecycle), disk_(disk) {
+    policy_.memory().observe(read_memory_limits("/"));
+}
 
 core::DiskObservation DiskMonitor::observe() const {
     const persistence::StateStore& state = disk_.state();
@@ -61,8 +74,25 @@ core::DiskTransition DiskMonitor::tick() {
         if (const auto alarm = core::alarm_of(transition.to))
             log_alarm_raised(*alarm, {free_bytes});
     }
-    memory_.tick(std::chrono::steady_clock::now());
+    sample_memory();
     return transition;
+}
+
+// Limits can change while a member runs. Reading a cgroup's statistics can be slow, so that runs on
+// another thread.
+void DiskMonitor::sample_memory() {
+    constexpr std::chrono::milliseconds interval{250};
+    if (is_sampling_ || Clock::now() - sampled_at_ < interval) return;
+    is_sampling_ = true;
+    sampled_at_ = Clock::now();
+    const auto limits = std::make_shared<std::vector<core::MemoryLimit>>();
+    disk_.run_aside(
+        [limits, mapped = mapped_at_start_] { *limits = read_memory_limits("/", mapped); },
+        [this, limits] {
+            is_sampling_ = false;
+            policy_.memory().observe(*limits);
+            restrict_huge_pages(policy_.memory());
+        });
 }
 
 void DiskMonitor::add_to(core::Status& status) const {

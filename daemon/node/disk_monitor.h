@@ -1,11 +1,14 @@
 #pragma once
 
-#include "core/gateway.h"
+#include <chrono>
+#include <cstdint>
+
 #include "core/policy/disk_policy.h"
 #include "core/policy/lifecycle.h"
+#include "core/status.h"
 #include "daemon/node/disk.h"
 #include "daemon/node/local_member.h"
-#include "daemon/node/memory_monitor.h"
+#include "daemon/node/memory_limits.h"
 
 namespace gavel::daemon {
 
@@ -13,6 +16,10 @@ namespace gavel::daemon {
 // Owned by the node and used only on the core thread.
 class DiskMonitor {
 public:
+    // Turns transparent huge pages off for this process if its limit is small. Call this before
+    // the state is loaded, because pages that exist stay huge.
+    static void prepare_process();
+
     DiskMonitor(const LocalMember& member, const core::Lifecycle& lifecycle, Disk& disk);
 
     core::DiskPolicy& policy() { return policy_; }
@@ -26,12 +33,20 @@ public:
     void add_to(core::Status& status) const;
 
 private:
+    using Clock = std::chrono::steady_clock;
+
+    void sample_memory();
+
     const LocalMember& member_;
     const core::Lifecycle& lifecycle_;
     Disk& disk_;
     core::DiskPolicy policy_;
-    MemoryMonitor memory_;
     paxos::Tick measured_at_{};
+    // A start maps the state's LMDB file, which a running member may close. The next start needs
+    // that address space again.
+    std::uint64_t mapped_at_start_ = read_mapped_bytes("/");
+    Clock::time_point sampled_at_{};
+    bool is_sampling_ = false;
 };
 
 }  // namespace gavel::daemon

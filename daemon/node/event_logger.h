@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/core.h"
-#include "core/gateway.h"
+#include "core/status.h"
+#include "core/turn.h"
 #include "daemon/logging/log.h"
 
 namespace gavel::daemon {

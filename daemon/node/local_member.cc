@@ -9,7 +9,6 @@
 #include "daemon/logging/log.h"
 #include "daemon/node/clock.h"
 #include "daemon/node/log_replay.h"
-#include "daemon/node/machine_loading.h"
 #include "daemon/startup/bootstrap.h"
 #include "daemon/undecodable.h"
 #include "persistence/failure.h"

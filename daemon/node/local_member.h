@@ -6,7 +6,7 @@
 
 #include "base/result.h"
 #include "core/core.h"
-#include "core/gateway.h"
+#include "core/status.h"
 #include "daemon/node/disk.h"
 #include "daemon/node/node_options.h"
 #include "persistence/log/log_store.h"

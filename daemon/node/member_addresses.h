@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/gateway.h"
 #include "core/membership/address_book.h"
+#include "core/status.h"
 #include "daemon/node/disk.h"
 #include "daemon/node/local_member.h"
 #include "daemon/node/node_options.h"

@@ -12,6 +12,7 @@
 #include <thread>
 #include <tuple>
 #include <utility>
+#include <vector>
 
 #include "api/access_alarms.h"
 #include "base/thread_name.h"
@@ -28,7 +29,6 @@
 #include "daemon/node/event_logger.h"
 #include "daemon/node/fatal_exit.h"
 #include "daemon/node/local_member.h"
-#include "daemon/node/memory_monitor.h"
 #include "daemon/node/peer_network.h"
 #include "daemon/node/published_state.h"
 #include "daemon/node/request_dispatcher.h"
@@ -40,32 +40,95 @@ namespace gavel::daemon {
 
 // The loop of the core thread. It runs ticks and turns, and takes the member through its life
 // cycle. Everything else belongs to the parts that it composes.
-class Node::Impl {
+class Node::Impl final : public Node {
 public:
     Impl(Options options, persistence::LogStore log, persistence::StateStore state,
          RecoveredState recovered);
+    ~Impl() override { stop(); }
 
-    // These are called on the thread of the node's owner.
     Result<std::uint16_t, ConfigError> listen() {
         return network_.transport().listen(options_.peer_listen);
     }
-    void start();
-    void hand_over(std::chrono::milliseconds patience);
-    void stop();
+    void start() override;
+    bool waits_for_founders() const override {
+        return member_.is_initial_member() && applied() == 0;
+    }
+    void announce_stop() override;
+    void hand_over(std::chrono::milliseconds patience) override;
+    void stop() override;
 
-    // These may be called from any thread.
-    const PublishedState& published() const { return published_; }
-    bool is_initial_member() const { return member_.is_initial_member(); }
-    // Runs the call on the core thread, together with whatever else has arrived meanwhile.
-    void enter(Clients::Call call) { clients_.enter(std::move(call)); }
-
-    // These are for such calls.
-    RequestDispatcher& requests() { return requests_; }
-    void subscribe(std::weak_ptr<Clients::Sink> sink) { clients_.subscribe(std::move(sink)); }
+    // These come from any thread, and continue on the core thread.
+    void submit(core::Submission submission,
+                std::function<void(core::SubmitResult)> done) override {
+        clients_.enter(
+            [this, submission = std::move(submission), done = std::move(done)]() mutable {
+                requests_.submit(std::move(submission), std::move(done));
+            });
+    }
+    void submit_all(std::vector<Submit> submits) override {
+        clients_.enter([this, submits = std::move(submits)]() mutable {
+            for (Submit& each : submits)
+                requests_.submit(std::move(each.submission), std::move(each.done));
+        });
+    }
+    void read(core::ReadOptions options, core::Query query) override {
+        clients_.enter([this, options, query = std::move(query)]() mutable {
+            requests_.read(options, std::move(query));
+        });
+    }
+    void read_all(std::vector<Read> reads) override {
+        clients_.enter([this, reads = std::move(reads)]() mutable {
+            for (Read& each : reads) requests_.read(each.options, std::move(each.query));
+        });
+    }
+    void keep_alive(statemachine::SessionId session, statemachine::Caller caller,
+                    std::chrono::milliseconds timeout,
+                    std::function<void(core::KeepAliveResult)> done) override {
+        clients_.enter(
+            [this, session, caller = std::move(caller), timeout, done = std::move(done)]() mutable {
+                requests_.keep_alive(session, std::move(caller), timeout, std::move(done));
+            });
+    }
+    void leases(std::vector<statemachine::SessionId> sessions, std::chrono::milliseconds patience,
+                std::function<void(core::Leases)> done) override {
+        clients_.enter(
+            [this, sessions = std::move(sessions), patience, done = std::move(done)]() mutable {
+                requests_.leases(std::move(sessions), patience, std::move(done));
+            });
+    }
+    void hand_over(core::HandOverWish wish, std::chrono::milliseconds timeout,
+                   std::function<void(core::HandOverResult)> done) override {
+        clients_.enter([this, wish, timeout, done = std::move(done)]() mutable {
+            requests_.hand_over(wish, timeout, std::move(done));
+        });
+    }
     void backup(statemachine::Revision least, std::chrono::milliseconds timeout,
-                std::function<void(core::BackupResult)> done);
-    core::Status status() const;
-    void announce_stop();
+                std::function<void(core::BackupResult)> done) override {
+        clients_.enter([this, least, timeout, done = std::move(done)]() mutable {
+            request_backup(least, timeout, std::move(done));
+        });
+    }
+    void begin_upgrade() override {
+        clients_.enter([this] { requests_.begin_upgrade(); });
+    }
+    void status(std::function<void(core::Status)> done) override {
+        clients_.enter([this, done = std::move(done)] { done(collect_status()); });
+    }
+    std::shared_ptr<void> subscribe(std::function<void(Changes)> sink) override {
+        auto shared = std::make_shared<Clients::Sink>(std::move(sink));
+        clients_.enter([this, weak = std::weak_ptr(shared)] { clients_.subscribe(weak); });
+        return shared;
+    }
+
+    Schemas schemas() const override { return published_.schemas(); }
+    statemachine::Ptr<statemachine::AccessState> access() const override {
+        return published_.access.get();
+    }
+    std::uint64_t applied() const override { return published_.applied.get(); }
+    statemachine::FormatLevel level() const override { return published_.level.get(); }
+    statemachine::TimeMs time() const override { return published_.time(); }
+    std::uint16_t leader() const override { return published_.leader.get(); }
+    core::HistoryId history_id() const override { return published_.history_id(); }
 
 private:
     using Clock = std::chrono::steady_clock;
@@ -85,6 +148,9 @@ private:
     void turn();
     void publish_state(const core::Turn& turn);
     void send_and_write(core::Turn& turn);
+    void request_backup(statemachine::Revision least, std::chrono::milliseconds timeout,
+                        std::function<void(core::BackupResult)> done);
+    core::Status collect_status() const;
 
     void begin();
     void on_peer_connected();
@@ -238,7 +304,7 @@ void Node::Impl::advance_time() {
 
 void Node::Impl::report_status() {
     reported_at_ = Clock::now();
-    core::Status own = status();
+    core::Status own = collect_status();
     if (options_.alive) options_.alive(own);
     network_.observe(own);
     network_.send_condition(own);
@@ -339,8 +405,8 @@ void Node::Impl::send_and_write(core::Turn& turn) {
     disk_.append(std::move(turn.records), std::move(turn.once_durable));
 }
 
-void Node::Impl::backup(statemachine::Revision least, std::chrono::milliseconds timeout,
-                        std::function<void(core::BackupResult)> done) {
+void Node::Impl::request_backup(statemachine::Revision least, std::chrono::milliseconds timeout,
+                                std::function<void(core::BackupResult)> done) {
     if (member_.core() == nullptr || member_.lacks_state()) return done(requests_.rejection());
     const core::DiskState state = monitor_.policy().state();
     const bool is_full = state == core::DiskState::full || state == core::DiskState::full_for_state;
@@ -350,7 +416,7 @@ void Node::Impl::backup(statemachine::Revision least, std::chrono::milliseconds 
 }
 
 // The order decides which of several reasons against readiness is shown.
-core::Status Node::Impl::status() const {
+core::Status Node::Impl::collect_status() const {
     core::Status status = member_.status();
     lifecycle_.add_startup_to(status, requests_.startup_wait(), member_.is_initial_member());
     network_.add_to(status);
@@ -466,8 +532,10 @@ void Node::Impl::once_disk_is_idle(std::function<void()> then) {
 
 // The others learn of it at once, because none of them may be restarted now.
 void Node::Impl::announce_stop() {
-    lifecycle_.announce_shutdown();
-    network_.send_condition(status());
+    clients_.enter([this] {
+        lifecycle_.announce_shutdown();
+        network_.send_condition(collect_status());
+    });
 }
 
 void Node::Impl::hand_over(std::chrono::milliseconds patience) {
@@ -477,7 +545,7 @@ void Node::Impl::hand_over(std::chrono::milliseconds patience) {
         lifecycle_.leave();
         if (member_.core() != nullptr) {
             member_.core()->begin_shutdown();
-            network_.send_condition(status());  // No peer may pick it as the next leader.
+            network_.send_condition(collect_status());  // No peer may pick it as the next leader.
             turn();
         }
         wait_until_followed(done, Clock::now() + patience);
@@ -550,7 +618,7 @@ void Node::Impl::retire(const std::string& reason) {
                      });
 }
 
-// ---- Node ---------------------------------------------------------------------------------------
+// ---- Opening ------------------------------------------------------------------------------------
 
 Result<std::unique_ptr<Node>, persistence::StorageError> Node::open(Options options,
                                                                     persistence::LogStore log,
@@ -558,7 +626,7 @@ Result<std::unique_ptr<Node>, persistence::StorageError> Node::open(Options opti
     // Protobuf sets itself up at its first use. Two threads at once would alarm the thread
     // sanitizer, which does not see into that library.
     std::ignore = proto::decode_globals({});
-    MemoryMonitor::prepare_process();
+    DiskMonitor::prepare_process();
     auto recovered = recover_state(options, log, state);
     if (!recovered) return recovered.error();
     if (const auto on_recovered = std::exchange(options.on_recovered, {})) on_recovered();
@@ -567,98 +635,7 @@ Result<std::unique_ptr<Node>, persistence::StorageError> Node::open(Options opti
                                        std::move(*recovered));
     if (const auto port = impl->listen(); !port)
         return persistence::StorageError{port.error().what};
-    return std::unique_ptr<Node>(new Node(std::move(impl)));
+    return std::unique_ptr<Node>(std::move(impl));
 }
-
-Node::Node(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
-Node::~Node() { stop(); }
-
-void Node::start() { impl_->start(); }
-bool Node::waits_for_founders() const { return impl_->is_initial_member() && applied() == 0; }
-void Node::hand_over(std::chrono::milliseconds patience) { impl_->hand_over(patience); }
-void Node::announce_stop() {
-    impl_->enter([this] { impl_->announce_stop(); });
-}
-void Node::stop() { impl_->stop(); }
-
-void Node::submit(core::Submission submission, std::function<void(core::SubmitResult)> done) {
-    impl_->enter([this, submission = std::move(submission), done = std::move(done)]() mutable {
-        impl_->requests().submit(std::move(submission), std::move(done));
-    });
-}
-
-void Node::submit_all(std::vector<Submit> submits) {
-    impl_->enter([this, submits = std::move(submits)]() mutable {
-        for (Submit& each : submits)
-            impl_->requests().submit(std::move(each.submission), std::move(each.done));
-    });
-}
-
-void Node::read(core::ReadOptions options, core::Query query) {
-    impl_->enter([this, options, query = std::move(query)]() mutable {
-        impl_->requests().read(options, std::move(query));
-    });
-}
-
-void Node::read_all(std::vector<Read> reads) {
-    impl_->enter([this, reads = std::move(reads)]() mutable {
-        for (Read& each : reads) impl_->requests().read(each.options, std::move(each.query));
-    });
-}
-
-void Node::keep_alive(statemachine::SessionId session, statemachine::Caller caller,
-                      std::chrono::milliseconds timeout,
-                      std::function<void(core::KeepAliveResult)> done) {
-    impl_->enter(
-        [this, session, caller = std::move(caller), timeout, done = std::move(done)]() mutable {
-            impl_->requests().keep_alive(session, std::move(caller), timeout, std::move(done));
-        });
-}
-
-void Node::leases(std::vector<statemachine::SessionId> sessions, std::chrono::milliseconds patience,
-                  std::function<void(core::Leases)> done) {
-    impl_->enter(
-        [this, sessions = std::move(sessions), patience, done = std::move(done)]() mutable {
-            impl_->requests().leases(std::move(sessions), patience, std::move(done));
-        });
-}
-
-void Node::hand_over(core::HandOverWish wish, std::chrono::milliseconds timeout,
-                     std::function<void(core::HandOverResult)> done) {
-    impl_->enter([this, wish, timeout, done = std::move(done)]() mutable {
-        impl_->requests().hand_over(wish, timeout, std::move(done));
-    });
-}
-
-void Node::backup(statemachine::Revision least, std::chrono::milliseconds timeout,
-                  std::function<void(core::BackupResult)> done) {
-    impl_->enter([this, least, timeout, done = std::move(done)]() mutable {
-        impl_->backup(least, timeout, std::move(done));
-    });
-}
-
-void Node::begin_upgrade() {
-    impl_->enter([this] { impl_->requests().begin_upgrade(); });
-}
-
-void Node::status(std::function<void(core::Status)> done) {
-    impl_->enter([this, done = std::move(done)] { done(impl_->status()); });
-}
-
-std::shared_ptr<void> Node::subscribe(std::function<void(Changes)> sink) {
-    auto shared = std::make_shared<Clients::Sink>(std::move(sink));
-    impl_->enter([this, weak = std::weak_ptr(shared)] { impl_->subscribe(weak); });
-    return shared;
-}
-
-core::Gateway::Schemas Node::schemas() const { return impl_->published().schemas(); }
-statemachine::Ptr<statemachine::AccessState> Node::access() const {
-    return impl_->published().access.get();
-}
-std::uint64_t Node::applied() const { return impl_->published().applied.get(); }
-statemachine::FormatLevel Node::level() const { return impl_->published().level.get(); }
-statemachine::TimeMs Node::time() const { return impl_->published().time(); }
-std::uint16_t Node::leader() const { return impl_->published().leader.get(); }
-core::HistoryId Node::history_id() const { return impl_->published().history_id(); }
 
 }  // namespace gavel::daemon

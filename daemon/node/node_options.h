@@ -11,8 +11,8 @@
 #include "alarms/alarm.h"
 #include "base/address.h"
 #include "core/core.h"
-#include "core/gateway.h"
 #include "core/membership/address_book.h"
+#include "core/status.h"
 #include "daemon/peers/peer_tls.h"
 #include "paxos/options.h"
 

@@ -3,11 +3,10 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
-#include <string>
 #include <tuple>
 #include <vector>
 
-#include "core/gateway.h"
+#include "core/status.h"
 #include "proto/peer_message.h"
 
 namespace gavel::daemon {

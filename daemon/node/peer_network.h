@@ -6,9 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "core/core.h"
-#include "core/gateway.h"
 #include "core/policy/lifecycle.h"
+#include "core/status.h"
 #include "daemon/node/disk.h"
 #include "daemon/node/disk_monitor.h"
 #include "daemon/node/local_member.h"

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "daemon/logging/log.h"
-#include "daemon/node/checked_snapshot.h"
 #include "daemon/node/clock.h"
 
 namespace gavel::daemon {

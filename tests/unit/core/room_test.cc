@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 
-#include "core/alarms.h"
 #include "core/state/row_room.h"
+#include "core/status_builder.h"
 #include "statemachine/rows/rows.h"
 #include "tests/support/alarms.h"
 #include "tests/unit/core/core_cluster.h"

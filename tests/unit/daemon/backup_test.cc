@@ -5,7 +5,6 @@
 
 #include <fstream>
 
-#include "daemon/node/checked_snapshot.h"
 #include "proto/codec.h"
 #include "statemachine/rows/row_hash.h"
 #include "tests/unit/core/old_reader.h"
