@@ -11,7 +11,6 @@
 #include <fstream>
 #include <string_view>
 #include <system_error>
-#include <utility>
 
 #include "persistence/log/journal.h"
 #include "persistence/state/row_file.h"
@@ -48,13 +47,11 @@ void write_lock_holder(int file) {
 // itself only so once its `lock` is removed. Closing the file would end this process's own locks
 // on it, so only whoever holds the folder may ask.
 bool is_log_open(const fs::path& folder) {
-    const int file = ::open((folder / "log/lock.mdb").c_str(), O_RDONLY | O_CLOEXEC);
-    if (file < 0) return false;
+    const Descriptor file(::open((folder / "log/lock.mdb").c_str(), O_RDONLY | O_CLOEXEC));
+    if (file.get() < 0) return false;
     struct flock held {};
     held.l_type = F_WRLCK;
-    const bool is_held = ::fcntl(file, F_GETLK, &held) == 0 && held.l_type != F_UNLCK;
-    ::close(file);
-    return is_held;
+    return ::fcntl(file.get(), F_GETLK, &held) == 0 && held.l_type != F_UNLCK;
 }
 
 StorageError in_use(const fs::path& folder, int how, const std::string& process) {
@@ -124,17 +121,17 @@ bool has_rows(const fs::path& place) {
 Result<FolderLock, StorageError> FolderLock::take(const fs::path& folder) {
     const fs::path path = folder / "lock";
     FolderLock lock(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, owner_only_file));
-    if (lock.file_ < 0) return system_error(path, "cannot be opened for writing");
+    if (lock.file_.get() < 0) return system_error(path, "cannot be opened for writing");
     if (auto error = lock.hold(folder, LOCK_EX)) return *error;
     // The directory may yet be refused as another program's.
-    if (!is_foreign_lock(path)) write_lock_holder(lock.file_);
+    if (!is_foreign_lock(path)) write_lock_holder(lock.file_.get());
     return lock;
 }
 
 Result<FolderLock, StorageError> FolderLock::share(const fs::path& folder) {
     const fs::path path = folder / "lock";
     FolderLock lock(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-    if (lock.file_ < 0 && errno != ENOENT) return system_error(path, "cannot be opened");
+    if (lock.file_.get() < 0 && errno != ENOENT) return system_error(path, "cannot be opened");
     if (auto error = lock.hold(folder, LOCK_SH)) return *error;
     return lock;
 }
@@ -142,30 +139,16 @@ Result<FolderLock, StorageError> FolderLock::share(const fs::path& folder) {
 // People take a file named `lock` for stale and remove it. The folder goes only with the data. Not
 // every file system locks folders, so the file is locked as well.
 std::optional<StorageError> FolderLock::hold(const fs::path& folder, int how) {
-    if (file_ >= 0 && ::flock(file_, how | LOCK_NB) != 0) {
+    if (file_.get() >= 0 && ::flock(file_.get(), how | LOCK_NB) != 0) {
         if (errno != EWOULDBLOCK) return system_error(folder / "lock", "cannot be locked");
-        return in_use(folder, how, read_lock_holder(file_));
+        return in_use(folder, how, read_lock_holder(file_.get()));
     }
-    folder_ = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (folder_ >= 0 && ::flock(folder_, how | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+    folder_ = Descriptor(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (folder_.get() >= 0 && ::flock(folder_.get(), how | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
         return in_use(folder, how, "");
     }
     if (is_log_open(folder)) return in_use(folder, how, "");
     return std::nullopt;
-}
-
-FolderLock::FolderLock(FolderLock&& other) noexcept
-    : file_(std::exchange(other.file_, -1)), folder_(std::exchange(other.folder_, -1)) {}
-
-FolderLock& FolderLock::operator=(FolderLock&& other) noexcept {
-    std::swap(file_, other.file_);
-    std::swap(folder_, other.folder_);
-    return *this;
-}
-
-FolderLock::~FolderLock() {
-    if (folder_ >= 0) ::close(folder_);
-    if (file_ >= 0) ::close(file_);
 }
 
 fs::path plain(const fs::path& folder) {
@@ -245,13 +228,10 @@ std::optional<StorageError> make_folder(const fs::path& folder) {
 }
 
 std::optional<StorageError> sync_folder(const fs::path& folder) {
-    const int file = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (file < 0) return system_error(folder, "cannot be opened");
-    const bool synced = ::fsync(file) == 0;
-    const auto error = synced ? std::optional<StorageError>()
-                              : std::optional(system_error(folder, "cannot be synced"));
-    ::close(file);
-    return error;
+    const Descriptor file(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (file.get() < 0) return system_error(folder, "cannot be opened");
+    if (::fsync(file.get()) != 0) return system_error(folder, "cannot be synced");
+    return std::nullopt;
 }
 
 }  // namespace gavel::persistence

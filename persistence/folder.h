@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "base/result.h"
+#include "persistence/descriptor.h"
 #include "persistence/storage_error.h"
 
 // The data directory as a place in the file system.
@@ -17,16 +18,12 @@ public:
     // Keeps members out of a directory that is only read, and changes nothing in it.
     static Result<FolderLock, StorageError> share(const std::filesystem::path& folder);
 
-    FolderLock(FolderLock&& other) noexcept;
-    FolderLock& operator=(FolderLock&& other) noexcept;
-    ~FolderLock();
-
 private:
     explicit FolderLock(int file) : file_(file) {}
     std::optional<StorageError> hold(const std::filesystem::path& folder, int how);
 
-    int file_;
-    int folder_ = -1;
+    Descriptor file_;
+    Descriptor folder_;
 };
 
 // The same folder without detours or a slash at its end.

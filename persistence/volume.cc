@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -54,20 +53,15 @@ Volume::Volume(const std::filesystem::path& folder)
     : journal_(folder / "log/journal"),
       log_(folder / "log/data.mdb"),
       folder_(::open(folder.c_str(), O_PATH | O_CLOEXEC)),
-      state_folder_(::openat(folder_, "state", O_PATH | O_CLOEXEC)) {
-    if (folder_ < 0) throw std::system_error(errno, std::generic_category(), folder.string());
-}
-
-Volume::~Volume() {
-    ::close(state_folder_);
-    ::close(folder_);
+      state_folder_(::openat(folder_.get(), "state", O_PATH | O_CLOEXEC)) {
+    if (folder_.get() < 0) throw std::system_error(errno, std::generic_category(), folder.string());
 }
 
 // The next start also misses a file that was moved, or that survives only as a hard link elsewhere.
 bool Volume::has_missing_path() const {
-    return journal_.is_missing_at(folder_, "log/journal") ||
-           log_.is_missing_at(folder_, "log/data.mdb") ||
-           is_moved_or_deleted(folder_, "state", state_folder_);
+    return journal_.is_missing_at(folder_.get(), "log/journal") ||
+           log_.is_missing_at(folder_.get(), "log/data.mdb") ||
+           is_moved_or_deleted(folder_.get(), "state", state_folder_.get());
 }
 
 Space Volume::look(const Space::StateUsage& state) const {
@@ -83,21 +77,19 @@ void Volume::reserve_for_log(std::uint64_t bytes_max) {
 
 VolumeFile::VolumeFile(const std::filesystem::path& path)
     : file_(::open(path.c_str(), O_WRONLY | O_CLOEXEC)) {
-    if (file_ < 0) throw std::system_error(errno, std::generic_category(), path.string());
+    if (file_.get() < 0) throw std::system_error(errno, std::generic_category(), path.string());
 }
 
-VolumeFile::~VolumeFile() { ::close(file_); }
-
 Space::FileUsage VolumeFile::space() const {
-    return measure_space(file_, std::max(size(), allocated_bytes(file_)));
+    return measure_space(file_.get(), std::max(size(), allocated_bytes(file_.get())));
 }
 
 bool VolumeFile::is_missing_at(int folder, const char* name) const {
-    return is_moved_or_deleted(folder, name, file_);
+    return is_moved_or_deleted(folder, name, file_.get());
 }
 
 std::uint64_t VolumeFile::size() const {
-    return static_cast<std::uint64_t>(stat_of(file_).st_size);
+    return static_cast<std::uint64_t>(stat_of(file_.get()).st_size);
 }
 
 void VolumeFile::reserve(std::uint64_t ahead, std::uint64_t bytes_max) {
@@ -105,7 +97,7 @@ void VolumeFile::reserve(std::uint64_t ahead, std::uint64_t bytes_max) {
     const std::uint64_t bytes =
         std::min({ahead, space().free_bytes / 2, bytes_max - std::min(bytes_max, end)});
     if (bytes == 0 || reserved_to_ >= end + bytes / 4 * 3) return;
-    if (::fallocate(file_, FALLOC_FL_KEEP_SIZE, static_cast<off_t>(end),
+    if (::fallocate(file_.get(), FALLOC_FL_KEEP_SIZE, static_cast<off_t>(end),
                     static_cast<off_t>(bytes)) == 0) {
         reserved_to_ = end + bytes;
     }

@@ -3,6 +3,8 @@
 #include <cstdint>
 #include <filesystem>
 
+#include "persistence/descriptor.h"
+
 namespace gavel::persistence {
 
 // The disk space that a data directory uses, and the free space on its volumes.
@@ -38,21 +40,18 @@ Space::FileUsage measure_space(int file, std::uint64_t file_bytes);
 class VolumeFile {
 public:
     explicit VolumeFile(const std::filesystem::path& path);
-    ~VolumeFile();
-    VolumeFile(const VolumeFile&) = delete;
-    VolumeFile& operator=(const VolumeFile&) = delete;
 
     Space::FileUsage space() const;
     std::uint64_t size() const;
-    std::uint64_t device() const { return device_of(file_); }
-    bool is_removed() const { return is_unlinked(file_); }
+    std::uint64_t device() const { return device_of(file_.get()); }
+    bool is_removed() const { return is_unlinked(file_.get()); }
     bool is_missing_at(int folder, const char* name) const;
     // Reserves up to `ahead` bytes after the end, without exceeding `bytes_max` in total. This has
     // no effect if the file system cannot reserve space.
     void reserve(std::uint64_t ahead, std::uint64_t bytes_max);
 
 private:
-    int file_;
+    Descriptor file_;
     std::uint64_t reserved_to_ = 0;
 };
 
@@ -61,9 +60,6 @@ private:
 class Volume {
 public:
     explicit Volume(const std::filesystem::path& folder);
-    ~Volume();
-    Volume(const Volume&) = delete;
-    Volume& operator=(const Volume&) = delete;
 
     Space look(const Space::StateUsage& state) const;
     // Returns whether a file of the log was deleted. This call is fast, and any thread may make it.
@@ -77,8 +73,8 @@ private:
 
     VolumeFile journal_;
     VolumeFile log_;
-    int folder_;
-    int state_folder_;
+    Descriptor folder_;
+    Descriptor state_folder_;
 };
 
 }  // namespace gavel::persistence

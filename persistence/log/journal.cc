@@ -28,21 +28,9 @@ std::size_t in_blocks(std::size_t payload_bytes) {
 
 [[noreturn]] void fail(const char* operation, int code) { throw DiskError{operation, code}; }
 
-// What is not closed yet when something is thrown.
-class File {
-public:
-    File(const fs::path& path, int flags) : file_(::open(path.c_str(), flags | O_CLOEXEC, 0600)) {}
-    ~File() {
-        if (file_ >= 0) ::close(file_);
-    }
-    File(const File&) = delete;
-    File& operator=(const File&) = delete;
-    int get() const { return file_; }
-    int release() { return std::exchange(file_, -1); }
-
-private:
-    int file_ = -1;
-};
+Descriptor open_journal_file(const fs::path& path, int flags) {
+    return Descriptor(::open(path.c_str(), flags | O_CLOEXEC, 0600));
+}
 
 }  // namespace
 
@@ -65,7 +53,7 @@ std::string read_around_damage(std::size_t bytes, const ReadAt& read_at) {
 }
 
 void Journal::make(const fs::path& folder) {
-    const File file(folder / file_name, O_RDWR | O_CREAT | O_TRUNC);
+    const Descriptor file = open_journal_file(folder / file_name, O_RDWR | O_CREAT | O_TRUNC);
     if (file.get() < 0) fail("create the journal", errno);
     // Written, not only reserved: a block written for the first time costs a change of the file
     // system's own records with its sync.
@@ -82,7 +70,7 @@ void Journal::make(const fs::path& folder) {
 Result<Journal, StorageError> Journal::open(const fs::path& folder, std::string_view owner,
                                             std::uint64_t secret, Access access) {
     const std::string path = (folder / file_name).string();
-    File file(path, access == Access::append ? O_RDWR : O_RDONLY);
+    Descriptor file = open_journal_file(path, access == Access::append ? O_RDWR : O_RDONLY);
     if (file.get() < 0) {
         if (errno != ENOENT) {
             return StorageError{path +
@@ -100,31 +88,7 @@ Result<Journal, StorageError> Journal::open(const fs::path& folder, std::string_
             ": the journal has the wrong size: it was truncated or only partly copied; remove this "
             "member and rejoin it with an empty data directory"};
     }
-    return Journal(file.release(), Seal(std::string(owner) + packed(secret), file_name), access);
-}
-
-Journal::~Journal() {
-    if (file_ >= 0) ::close(file_);
-}
-
-Journal::Journal(Journal&& other) noexcept
-    : file_(std::exchange(other.file_, -1)),
-      seal_(other.seal_),
-      access_(other.access_),
-      half_(other.half_),
-      used_(other.used_),
-      cache_(other.cache_),
-      buffer_(std::move(other.buffer_)) {}
-
-Journal& Journal::operator=(Journal&& other) noexcept {
-    std::swap(file_, other.file_);
-    std::swap(seal_, other.seal_);
-    std::swap(access_, other.access_);
-    std::swap(half_, other.half_);
-    std::swap(used_, other.used_);
-    std::swap(cache_, other.cache_);
-    std::swap(buffer_, other.buffer_);
-    return *this;
+    return Journal(std::move(file), Seal(std::string(owner) + packed(secret), file_name), access);
 }
 
 bool Journal::can_hold(std::size_t payload_bytes) {
@@ -150,26 +114,26 @@ void Journal::append(std::uint64_t number, std::string_view payload) {
     const std::size_t bytes = 2 * copy_bytes;
     const auto at = static_cast<off_t>(half_ * half_bytes + used_);
     if (cache_ == Cache::used) bypass_cache(true);
-    ssize_t written = ::pwritev(file_, twice.data(), twice.size(), at);
+    ssize_t written = ::pwritev(file_.get(), twice.data(), twice.size(), at);
     if (written < 0 && errno == EINVAL && cache_ == Cache::bypassed) {  // Its blocks are larger.
         bypass_cache(false);
         cache_ = Cache::needed;
-        written = ::pwritev(file_, twice.data(), twice.size(), at);
+        written = ::pwritev(file_.get(), twice.data(), twice.size(), at);
     }
     if (written < 0) fail("write to the journal", errno);
     if (static_cast<std::size_t>(written) != bytes) fail("write to the journal", ENOSPC);
-    if (::fdatasync(file_) != 0) fail("sync the journal", errno);
+    if (::fdatasync(file_.get()) != 0) fail("sync the journal", errno);
     used_ += bytes;
 }
 
 // Only a start reads the journal, and the cache costs a third and more of a batch's processor time.
 // Some file systems cannot do without it.
 void Journal::bypass_cache(bool bypasses) {
-    const int flags = ::fcntl(file_, F_GETFL) & ~O_DIRECT;
-    const bool is_set = ::fcntl(file_, F_SETFL, bypasses ? flags | O_DIRECT : flags) == 0;
+    const int flags = ::fcntl(file_.get(), F_GETFL) & ~O_DIRECT;
+    const bool is_set = ::fcntl(file_.get(), F_SETFL, bypasses ? flags | O_DIRECT : flags) == 0;
     cache_ = !is_set ? Cache::needed : bypasses ? Cache::bypassed : Cache::used;
     // Or each write would have to take its pages out.
-    if (cache_ == Cache::bypassed) ::posix_fadvise(file_, 0, 0, POSIX_FADV_DONTNEED);
+    if (cache_ == Cache::bypassed) ::posix_fadvise(file_.get(), 0, 0, POSIX_FADV_DONTNEED);
 }
 
 void Journal::turn() {
@@ -196,7 +160,8 @@ Result<std::vector<Journal::Batch>, StorageError> Journal::read(std::uint64_t af
     if (cache_ == Cache::bypassed) bypass_cache(false);
     const std::string file =
         read_around_damage(file_bytes, [this](std::span<char> into, std::size_t at) {
-            const ssize_t got = ::pread(file_, into.data(), into.size(), static_cast<off_t>(at));
+            const ssize_t got =
+                ::pread(file_.get(), into.data(), into.size(), static_cast<off_t>(at));
             return got < 0 ? -std::ptrdiff_t{errno} : std::ptrdiff_t{got};
         });
 
@@ -253,9 +218,9 @@ Result<std::vector<Journal::Batch>, StorageError> Journal::read(std::uint64_t af
 // that it has settled. A sync is not enough: after one that failed, ext4 and XFS take the pages for
 // clean (Rebello et al., USENIX ATC 2020). One copy at a time, so that no crash can tear both.
 void Journal::write_again(std::string_view bytes, std::ptrdiff_t at) const {
-    const ssize_t written = ::pwrite(file_, bytes.data(), bytes.size(), at);
+    const ssize_t written = ::pwrite(file_.get(), bytes.data(), bytes.size(), at);
     if (written != std::ssize(bytes)) fail("write to the journal", written < 0 ? errno : ENOSPC);
-    if (::fdatasync(file_) != 0) fail("sync the journal", errno);
+    if (::fdatasync(file_.get()) != 0) fail("sync the journal", errno);
 }
 
 }  // namespace gavel::persistence

@@ -10,9 +10,11 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/result.h"
+#include "persistence/descriptor.h"
 #include "persistence/lmdb/record.h"
 #include "persistence/storage_error.h"
 
@@ -55,9 +57,6 @@ public:
     static Result<Journal, StorageError> open(const std::filesystem::path& folder,
                                               std::string_view owner, std::uint64_t secret,
                                               Access access = Access::append);
-    ~Journal();
-    Journal(Journal&& other) noexcept;
-    Journal& operator=(Journal&& other) noexcept;
 
     // What a start finds: the batches with numbers above `after`, in order. The last one may have
     // been torn by a crash, was never acknowledged then, and is not among them; one that is missing
@@ -78,7 +77,8 @@ public:
     void turn();
 
 private:
-    Journal(int file, Seal seal, Access access) : file_(file), seal_(seal), access_(access) {}
+    Journal(Descriptor file, Seal seal, Access access)
+        : file_(std::move(file)), seal_(seal), access_(access) {}
 
     struct Found {
         Batch batch{};
@@ -92,7 +92,7 @@ private:
     // Writes that bypass the system's cache need their bytes at such an address.
     using Blocks = std::vector<char, boost::alignment::aligned_allocator<char, block_bytes>>;
 
-    int file_ = -1;
+    Descriptor file_;
     Seal seal_;
     Access access_;
     std::size_t half_ = 0;
