@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <variant>
 
+#include "statemachine/commands.h"
 #include "statemachine/state.h"
 
 // These are the possible decisions about a command that carries an idempotency key.
@@ -29,5 +30,14 @@ struct Refuse {
 };
 
 using Decision = std::variant<Record, SkipRecord, Repeat, Refuse>;
+
+// A second execution of these commands changes nothing more.
+inline bool is_idempotent(const Command& command) {
+    if (const auto* access = std::get_if<ChangeAccess>(&command)) {
+        return !std::holds_alternative<AddToken>(access->change);
+    }
+    const auto* release = std::get_if<ReleaseLock>(&command);
+    return std::holds_alternative<EndSession>(command) || (release != nullptr && !release->force);
+}
 
 }  // namespace gavel::statemachine::admission

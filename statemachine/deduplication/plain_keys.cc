@@ -46,15 +46,6 @@ struct ReserveOf {
     }
 };
 
-// A second execution of these commands changes nothing more.
-bool is_idempotent(const Command& command) {
-    if (const auto* access = std::get_if<ChangeAccess>(&command)) {
-        return !std::holds_alternative<AddToken>(access->change);
-    }
-    const auto* release = std::get_if<ReleaseLock>(&command);
-    return std::holds_alternative<EndSession>(command) || (release != nullptr && !release->force);
-}
-
 }  // namespace
 
 void PlainKeys::expire(Step& step) {
@@ -81,7 +72,7 @@ admission::Decision PlainKeys::admit(Step& step, const IdempotencyKey& key,
         return admission::Repeat{first->fingerprint, first->revision, first->outcome};
     }
     if (!fits_allowance(step, command)) {
-        if (is_idempotent(command)) return admission::SkipRecord{};
+        if (admission::is_idempotent(command)) return admission::SkipRecord{};
         return admission::Refuse{LimitReached{LimitReached::What::own_idempotency_keys}};
     }
     // The table stops growing before the state has its share of memory or disk space, because
@@ -97,7 +88,8 @@ admission::Decision PlainKeys::admit(Step& step, const IdempotencyKey& key,
         return admission::Record{reserve};
     }
     // At worst a repeat opens a second session. No client keeps that alive, so it expires.
-    if (reserve == KeyPool::locks || is_idempotent(command)) return admission::SkipRecord{};
+    if (reserve == KeyPool::locks || admission::is_idempotent(command))
+        return admission::SkipRecord{};
     return admission::Refuse{LimitReached{LimitReached::What::idempotency_keys}};
 }
 

@@ -35,14 +35,6 @@ struct Frees {
     }
 };
 
-bool is_the_same_twice(const Command& command) {
-    if (const auto* access = std::get_if<ChangeAccess>(&command)) {
-        return !std::holds_alternative<AddToken>(access->change);
-    }
-    const auto* release = std::get_if<ReleaseLock>(&command);
-    return std::holds_alternative<EndSession>(command) || (release != nullptr && !release->force);
-}
-
 }  // namespace
 
 void Idempotency::expire(Step& step) {
@@ -120,7 +112,7 @@ admission::Decision Idempotency::admit(Step& step, std::string_view key, const C
                              std::holds_alternative<EndSession>(command) ||
                              std::holds_alternative<ChangeAccess>(command);
         if (!has_own_room(step, lets_go ? 2 * own_max : own_max)) {
-            if (is_the_same_twice(command)) return admission::SkipRecord{};
+            if (admission::is_idempotent(command)) return admission::SkipRecord{};
             return admission::Refuse{LimitReached{What::own_idempotency_keys}};
         }
     }
@@ -128,7 +120,8 @@ admission::Decision Idempotency::admit(Step& step, std::string_view key, const C
         std::visit(Frees{}, command) ? limits_.idempotency_keys : most(limits_);
     if (records_.size() < room) return admission::Record{};
     // Or one identity could keep all from letting go, and the operator from shutting it out.
-    if (step.identity != nullptr && is_the_same_twice(command)) return admission::SkipRecord{};
+    if (step.identity != nullptr && admission::is_idempotent(command))
+        return admission::SkipRecord{};
     return admission::Refuse{LimitReached{What::idempotency_keys}};
 }
 
