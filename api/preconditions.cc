@@ -121,9 +121,6 @@ void dispatch_to_handler(const CallPtr& call, const Route& route) {
                     respond(again, to_problem(executed.outcome));
                 },
                 [](const CallPtr& again) { respond(again, nothing_to_replace()); });
-        },
-        [](const CallPtr& back, core::Failure failure) {
-            respond(back, to_problem(failure, false));
         });
 }
 

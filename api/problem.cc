@@ -364,11 +364,12 @@ Problem exceeded(const statemachine::QuotaExceeded& outcome) {
 
 // Returns the slug of the reason and a message.
 std::pair<std::string_view, std::string> describe_denial(const statemachine::Denied& denied,
-                                                   const std::string& principal) {
+                                                         const std::string& principal) {
     using Why = statemachine::Denied::Why;
     switch (denied.why) {
         case Why::no_right:
-            return {"no-right", principal + " lacks the permission " + describe_missing_right(denied)};
+            return {"no-right",
+                    principal + " lacks the permission " + describe_missing_right(denied)};
         case Why::no_sessions:
             return {"no-sessions",
                     principal +
@@ -389,9 +390,9 @@ std::pair<std::string_view, std::string> describe_denial(const statemachine::Den
         case Why::unproved:
             break;
     }
-    return {
-        "not-operator",
-        principal + " is not an administrator; this request requires a policy with \"operator\": true"};
+    return {"not-operator",
+            principal +
+                " is not an administrator; this request requires a policy with \"operator\": true"};
 }
 
 }  // namespace
@@ -539,8 +540,7 @@ Problem to_problem(const statemachine::Outcome& outcome) {
                    [](const IdempotencyKeyExpired& no) { return expired_key(no); },
                    [](const EpochMismatch& no) {
                        static_assert(fields_of<EpochMismatch> == 1);
-                       return Problem{Code::epoch_mismatch,
-                                      core::refusal_text(no),
+                       return Problem{Code::epoch_mismatch, core::refusal_text(no),
                                       ",\"epoch\":" + std::to_string(no.present)};
                    },
                    [](const MembersRefused& no) { return refused(no); },
@@ -576,9 +576,9 @@ Problem problem_of(const statemachine::Denied& denied, std::string_view identity
     json.text("reason", reason);
     if (!identity.empty()) json.text("identity", identity);
     if (denied.why == Why::no_right) {
-        json.key("missing").open('{').text("realm", realm_name(denied.realm)).key("verbs").open('[');
-        for (const auto name : verb_names_of(denied.verbs)) json.text(name);
-        json.close(']').text(denied.is_prefix ? "prefix" : "name", denied.name).close('}');
+        json.key("missing").open('{').text("realm", realm_name(denied.realm));
+        json.texts("verbs", verb_names_of(denied.verbs));
+        json.text(denied.is_prefix ? "prefix" : "name", denied.name).close('}');
     }
     return {ProblemCode::forbidden, std::move(detail), ',' + json.take()};
 }
@@ -603,26 +603,28 @@ Problem problem_of(const statemachine::AccessRefused& refused) {
             return {ProblemCode::token_not_found, "no access token has this ID"};
         case Reason::policy_in_use:
             return refusal_with("policy-in-use", "the policy is in use by the identity " + name +
-                                                "; remove it from that identity first");
+                                                     "; remove it from that identity first");
         case Reason::certificate_taken:
             return refusal_with("certificate-taken",
-                           "the certificate is already assigned to the identity " + name + "");
+                                "the certificate is already assigned to the identity " + name + "");
         case Reason::token_taken:
             return refusal_with("token-taken",
-                           "the generated token ID is already in use; retry the request");
+                                "the generated token ID is already in use; retry the request");
         case Reason::built_in:
-            return refusal_with("built-in",
-                           name == statemachine::anonymous_name
-                               ? "the built-in identity 'anonymous' cannot be deleted, have access "
-                                 "tokens or certificates, or be an administrator"
-                               : "the name 'socket' is reserved for administrators who connect "
-                                 "over the Unix socket");
+            return refusal_with(
+                "built-in",
+                name == statemachine::anonymous_name
+                    ? "the built-in identity 'anonymous' cannot be deleted, have access "
+                      "tokens or certificates, or be an administrator"
+                    : "the name 'socket' is reserved for administrators who connect "
+                      "over the Unix socket");
         case Reason::last_operator:
             break;
     }
-    return refusal_with("last-operator",
-                   "this change would leave no administrator with a certificate or a non-expiring "
-                   "access token; create one first");
+    return refusal_with(
+        "last-operator",
+        "this change would leave no administrator with a certificate or a non-expiring "
+        "access token; create one first");
 }
 
 }  // namespace gavel::api

@@ -267,9 +267,6 @@ void recheck_command(const CallPtr& call, const statemachine::Command& command,
                 }
                 auth.is_authorised = true;
                 then(current);
-            },
-            [](const CallPtr& current, core::Failure failure) {
-                respond(current, to_problem(failure, false));
             });
     });
 }

@@ -224,9 +224,7 @@ void write_rule(JsonWriter& json, const statemachine::Rule& rule) {
     if (rule.realm == Realm::members) {
         json.text("members", (rule.verbs & statemachine::verb::write) != 0 ? "write" : "read");
     } else {
-        json.text(realm_name(rule.realm), rule.name).key("allow").open('[');
-        for (const auto verb_name : verb_names_of(rule.verbs)) json.text(verb_name);
-        json.close(']');
+        json.text(realm_name(rule.realm), rule.name).texts("allow", verb_names_of(rule.verbs));
     }
     json.close('}');
 }
@@ -242,11 +240,8 @@ void write_document(JsonWriter& json, const statemachine::Policy& policy) {
 }
 
 void write_document(JsonWriter& json, const statemachine::Identity& identity) {
-    json.open('{').text("name", identity.name).key("policies").open('[');
-    for (const auto& policy : identity.policies) json.text(policy);
-    json.close(']').key("certificates").open('[');
-    for (const auto& certificate : identity.certificates) json.text(certificate);
-    json.close(']').key("limits").open('{');
+    json.open('{').text("name", identity.name).texts("policies", identity.policies);
+    json.texts("certificates", identity.certificates).key("limits").open('{');
     for (const auto& [name, limit] : allowance_fields) {
         if (identity.allowance.*limit != 0) json.number(name, identity.allowance.*limit);
     }

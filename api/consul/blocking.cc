@@ -105,7 +105,7 @@ private:
                                   failure.kind == core::Failure::Kind::overloaded &&
                                   !call_->services.hub.stopped();
         if (!resources || !is_transient || ++attempt.failures == failures_max)
-            return respond(call_, to_problem(failure, false));
+            return respond_to_failure(call_, failure);
         resources->retry = call_->services.mailbox.after(
             retry_interval, [self = shared_from_this(), attempt] { self->run_query(attempt); });
     }

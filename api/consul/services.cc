@@ -117,15 +117,8 @@ Agent::Service parse_service(GoObject& body) {
     return service;
 }
 
-void write_tags(JsonWriter& json, const std::vector<std::string>& tags) {
-    json.open('[');
-    for (const std::string& tag : tags) json.text(tag);
-    json.close(']');
-}
-
 void write_service(JsonWriter& json, const std::string& id, const Agent::Service& service) {
-    write_tags(json.key(id).open('{').text("ID", id).text("Service", service.name).key("Tags"),
-               service.tags);
+    json.key(id).open('{').text("ID", id).text("Service", service.name).texts("Tags", service.tags);
     json.key("Meta").open('{');
     for (const auto& [name, value] : service.meta) json.text(name, value);
     json.close('}').number("Port", service.port).text("Address", service.address);
@@ -207,10 +200,9 @@ void show_checks(const CallPtr& call) {
             json.text("Status", check.status)
                 .text("Notes", check.notes)
                 .text("Output", check.output);
-            write_tags(json.text("ServiceID", check.service)
-                           .text("ServiceName", service.name)
-                           .key("ServiceTags"),
-                       service.tags);
+            json.text("ServiceID", check.service)
+                .text("ServiceName", service.name)
+                .texts("ServiceTags", service.tags);
             json.text("Type", check.type)
                 .raw("Definition", "{}")
                 .number("CreateIndex", 0)

@@ -38,9 +38,6 @@ void send_renewed_session(const CallPtr& call, statemachine::SessionId id, bool 
             JsonWriter json;
             write_entry(json.open('['), *session);
             current->respond(go_json_response(*current, json.close(']').take()));
-        },
-        [](const CallPtr& current, core::Failure failure) {
-            respond(current, to_problem(failure, false));
         });
 }
 

@@ -183,9 +183,6 @@ void run_read_only(const CallPtr& call, const PendingTransactionPtr& pending) {
                   std::uint64_t) {
             if (result) return send_transaction_result(current, pending, *result);
             respond(current, to_problem(core::Failure{core::Failure::Kind::needs_level}, false));
-        },
-        [](const CallPtr& current, core::Failure failure) {
-            respond(current, to_problem(failure, false));
         });
 }
 

@@ -35,6 +35,13 @@ public:
     }
     JsonWriter& flag(std::string_view name, bool value) { return key(name).flag(value); }
     JsonWriter& raw(std::string_view name, std::string_view json) { return key(name).raw(json); }
+    // Writes an array of strings.
+    template <class Texts>
+    JsonWriter& texts(std::string_view name, const Texts& values) {
+        key(name).open('[');
+        for (const auto& value : values) text(value);
+        return close(']');
+    }
 
     void reserve(std::size_t bytes) { out_.reserve(bytes); }
     std::size_t size() const { return out_.size(); }

@@ -105,11 +105,9 @@ void get_access(const CallPtr& call) {
                 .flag("enabled", access_state->is_on())
                 .flag("narrowed", access_state->is_narrowed());
             json.text("identity", rights->identity().name).text("proof", describe_credential(who));
-            json.flag("operator", access_state->is_on() && rights->is_operator())
-                .key("policies")
-                .open('[');
-            for (const auto& policy : rights->identity().policies) json.text(policy);
-            return json_response(200, json.close(']').close('}').take());
+            json.flag("operator", access_state->is_on() && rights->is_operator());
+            json.texts("policies", rights->identity().policies);
+            return json_response(200, json.close('}').take());
         });
 }
 

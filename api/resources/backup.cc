@@ -81,10 +81,6 @@ private:
     bool was_last_{};
 };
 
-void refuse_backup(const CallPtr& call, core::Failure failure) {
-    respond(call, to_problem(failure, false));
-}
-
 void copy(const CallPtr& call, statemachine::Revision least, std::chrono::milliseconds timeout,
           std::shared_ptr<void> place) {
     auto& mailbox = call->services.mailbox;
@@ -92,7 +88,7 @@ void copy(const CallPtr& call, statemachine::Revision least, std::chrono::millis
         least, timeout, [call, &mailbox, place](core::BackupResult result) {
             mailbox.post([call, place, result = std::move(result)] {
                 if (const auto* failure = std::get_if<core::Failure>(&result)) {
-                    return refuse_backup(call, *failure);
+                    return respond_to_failure(call, *failure);
                 }
                 std::make_shared<Copy>(call, std::get<std::shared_ptr<core::Backup>>(result), place)
                     ->start();
@@ -112,12 +108,10 @@ void get_backup(const CallPtr& call) {
     if (call->request.method == Method::head) {
         // It needs a leader where GET does, but makes no copy.
         if (!needs_read) return call->respond(head());
-        return query(
-            call, *options, applied_of,
-            [](const CallPtr& back, statemachine::Revision, std::uint64_t) {
-                back->respond(head());
-            },
-            refuse_backup);
+        return query(call, *options, applied_of,
+                     [](const CallPtr& back, statemachine::Revision, std::uint64_t) {
+                         back->respond(head());
+                     });
     }
     auto place = call->services.backups.take();
     if (place == nullptr) {
@@ -125,11 +119,11 @@ void get_backup(const CallPtr& call) {
                               "too many backups are in progress on this member; retry later"});
     }
     if (!needs_read) return copy(call, 0, options->timeout, std::move(place));
-    query(
-        call, *options, applied_of,
-        [place, timeout = options->timeout](const CallPtr& back, statemachine::Revision applied,
-                                            std::uint64_t) { copy(back, applied, timeout, place); },
-        refuse_backup);
+    query(call, *options, applied_of,
+          [place, timeout = options->timeout](const CallPtr& back, statemachine::Revision applied,
+                                              std::uint64_t) {
+              copy(back, applied, timeout, place);
+          });
 }
 
 }  // namespace gavel::api

@@ -11,7 +11,6 @@ namespace {
 using statemachine::KeysAt;
 using statemachine::KeyValue;
 using statemachine::Machine;
-using statemachine::Ptr;
 using statemachine::Revision;
 
 struct ListAsked {

@@ -372,11 +372,8 @@ void acquire_locks(const CallPtr& call) {
     if (!command) return respond(call, command.error());
     std::vector<std::string> names;
     for (const auto& wanted : command->locks) names.push_back(wanted.name);
-    answer_acquire(call, *std::move(command), [names](JsonWriter& json, const Call&) {
-        json.key("locks").open('[');
-        for (const auto& name : names) json.text(name);
-        json.close(']');
-    });
+    answer_acquire(call, *std::move(command),
+                   [names](JsonWriter& json, const Call&) { json.texts("locks", names); });
 }
 
 void release_lock(const CallPtr& call) {

@@ -270,7 +270,7 @@ void look_at_members_again(const CallPtr& call, const core::MemberWish& wish, co
             const auto changed = fulfilled_in(status, wish, terms);
             const bool is_stuck = changed && status.applied < changed->first_slot &&
                                   status.settled + 1 < changed->first_slot;
-            if (!is_stuck) return respond(again, to_problem(failure, false));
+            if (!is_stuck) return respond_to_failure(again, failure);
             // This member may have missed later changes, and only a removal cannot be undone.
             const bool is_final = std::holds_alternative<statemachine::RemoveMember>(wish);
             answer_once_settled(again, *changed, since,

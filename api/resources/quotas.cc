@@ -109,20 +109,8 @@ Result<QuotaBounds, Problem> parse_bounds(const Call& call, bool of_everything) 
 }
 
 Response was_set(const Call& call, const core::Executed& executed) {
-    if (std::holds_alternative<statemachine::RuleNotFound>(executed.outcome)) {
-        return problem_response(
-            call, refusal(call, executed,
-                          {ProblemCode::quota_not_found, "no quota is set for this prefix"}));
-    }
-    if (std::holds_alternative<statemachine::PreconditionFailed>(executed.outcome)) {
-        return problem_response(call, refusal(call, executed, nothing_to_replace()));
-    }
-    if (!std::holds_alternative<statemachine::Done>(executed.outcome)) {
-        return problem_response(call, refusal(call, executed));
-    }
-    JsonWriter json;
-    json.open('{').text("prefix", call.name).number("revision", executed.revision).close('}');
-    return json_response(200, json.take());
+    return rule_response(call, executed,
+                         {ProblemCode::quota_not_found, "no quota is set for this prefix"});
 }
 
 }  // namespace

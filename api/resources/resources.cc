@@ -72,6 +72,10 @@ void respond(const CallPtr& call, const Problem& problem) {
     call->respond(problem_response(*call, problem));
 }
 
+void respond_to_failure(const CallPtr& call, core::Failure failure) {
+    respond(call, to_problem(failure, false));
+}
+
 Response denial_response(Call& call, const Problem& problem) {
     if (problem.code != ProblemCode::rights_changed) call.auth.denial_reason = problem.detail;
     return problem_response(call, problem);
@@ -164,6 +168,21 @@ Problem refusal(const Call& call, const core::Executed& executed, Problem proble
     if (is_kept) problem.detail += "; use a new Idempotency-Key to try again";
     problem.is_kept = is_kept;
     return problem;
+}
+
+Response rule_response(const Call& call, const core::Executed& executed, Problem not_found) {
+    if (std::holds_alternative<statemachine::RuleNotFound>(executed.outcome)) {
+        return problem_response(call, refusal(call, executed, std::move(not_found)));
+    }
+    if (std::holds_alternative<statemachine::PreconditionFailed>(executed.outcome)) {
+        return problem_response(call, refusal(call, executed, nothing_to_replace()));
+    }
+    if (!std::holds_alternative<statemachine::Done>(executed.outcome)) {
+        return problem_response(call, refusal(call, executed));
+    }
+    JsonWriter json;
+    json.open('{').text("prefix", call.name).number("revision", executed.revision).close('}');
+    return json_response(200, json.take());
 }
 
 Problem bad_field(std::string_view name, std::string_view why) {
@@ -259,9 +278,6 @@ void reach(const CallPtr& call, core::ReadOptions options, statemachine::Revisio
                                                   std::uint64_t) {
             if (newest < cursor) return respond(back, foreign_cursor());
             then(back, options);
-        },
-        [](const CallPtr& back, core::Failure failure) {
-            respond(back, to_problem(failure, false));
         });
 }
 

@@ -131,6 +131,8 @@ void get_page_file(const CallPtr& call);
 // Shared by the resources (resources.cc). Writes go through api/write/write.h.
 
 void respond(const CallPtr& call, const Problem& problem);
+// Responds with the failure. Unlike that of a write, its text ignores the Idempotency-Key.
+void respond_to_failure(const CallPtr& call, core::Failure failure);
 // Records the denial for the audit log, and returns its response.
 Response denial_response(Call& call, const Problem& problem);
 // Sends the denial as the response, or closes the call's stream with it.
@@ -157,6 +159,8 @@ Problem refusal(const Call& call, const core::Executed& executed, Problem proble
 // Of a schema or a quota: the call has "If-Match: *", and the level lets the command say so.
 bool only_replaces(const Call& call);
 Problem nothing_to_replace();
+// Returns the response to setting or removing a schema or a quota.
+Response rule_response(const Call& call, const core::Executed& executed, Problem not_found);
 
 Problem bad_field(std::string_view name, std::string_view why);
 // The field "metadata" of a body: a JSON object, kept as it was written.
@@ -218,6 +222,11 @@ void query(const CallPtr& call, core::ReadOptions options, Take take, Then then,
             });
         });
 }
+// This overload responds with the failure if the state could not be read.
+template <class Take, class Then>
+void query(const CallPtr& call, core::ReadOptions options, Take take, Then then) {
+    query(call, options, std::move(take), std::move(then), respond_to_failure);
+}
 
 // Reads, and answers with what `render` makes of it.
 template <class Take, class Render>
@@ -228,9 +237,8 @@ void read(const CallPtr& call, core::ReadOptions options, Take take, Render rend
                    const statemachine::Machine* state, std::optional<core::Failure> failure) {
         auto& mailbox = call->services.mailbox;
         if (state == nullptr) {
-            mailbox.post([call, why = failure.value_or(core::Failure{})] {
-                respond(call, to_problem(why, false));
-            });
+            mailbox.post(
+                [call, why = failure.value_or(core::Failure{})] { respond_to_failure(call, why); });
             return;
         }
         if (state->access() != passed && is_refused_by(*state, call)) return;
@@ -260,21 +268,17 @@ template <class Take, class SessionsOf, class Render>
 void read_with_leases(const CallPtr& call, Take take, SessionsOf sessions_of, Render render) {
     const auto options = read_options(*call);
     if (!options) return respond(call, options.error());
-    query(
-        call, *options, std::move(take),
-        [sessions_of, render, stale = options->stale](const CallPtr& back, const auto& taken,
-                                                      std::uint64_t) {
-            auto sessions = stale ? std::vector<statemachine::SessionId>() : sessions_of(taken);
-            with_leases(
-                back, std::move(sessions), [back, render, taken](const core::Leases& leases) {
-                    answer_in_turn(back, bytes_to_tell(taken), [back, render, taken, leases] {
-                        return render(*back, taken, leases);
-                    });
-                });
-        },
-        [](const CallPtr& back, core::Failure failure) {
-            respond(back, to_problem(failure, false));
-        });
+    query(call, *options, std::move(take),
+          [sessions_of, render, stale = options->stale](const CallPtr& back, const auto& taken,
+                                                        std::uint64_t) {
+              auto sessions = stale ? std::vector<statemachine::SessionId>() : sessions_of(taken);
+              with_leases(
+                  back, std::move(sessions), [back, render, taken](const core::Leases& leases) {
+                      answer_in_turn(back, bytes_to_tell(taken), [back, render, taken, leases] {
+                          return render(*back, taken, leases);
+                      });
+                  });
+          });
 }
 
 // Calls `then` with the member's status, on the HTTP thread.

@@ -172,9 +172,6 @@ void plan(const CallPtr& call, const RollBack& command, statemachine::FormatLeve
                                        answer_in_turn(back, listed * item_bytes,
                                                       [planned] { return foreseen(*planned); });
                                    });
-        },
-        [](const CallPtr& back, core::Failure failure) {
-            respond(back, to_problem(failure, false));
         });
 }
 

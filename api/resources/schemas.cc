@@ -72,18 +72,7 @@ Response schema_shown(const Call& call, const Ptr<Schema>& schema) {
 }
 
 Response schema_was_set(const Call& call, const core::Executed& executed) {
-    if (std::holds_alternative<statemachine::RuleNotFound>(executed.outcome)) {
-        return problem_response(call, refusal(call, executed, no_such_schema()));
-    }
-    if (std::holds_alternative<statemachine::PreconditionFailed>(executed.outcome)) {
-        return problem_response(call, refusal(call, executed, nothing_to_replace()));
-    }
-    if (!std::holds_alternative<statemachine::Done>(executed.outcome)) {
-        return problem_response(call, refusal(call, executed));
-    }
-    JsonWriter json;
-    json.open('{').text("prefix", call.name).number("revision", executed.revision).close('}');
-    return json_response(200, json.take());
+    return rule_response(call, executed, no_such_schema());
 }
 
 // Holds what is there to a schema that is to be set.
@@ -218,9 +207,6 @@ void read_more(const CallPtr& call, const CheckPtr& check) {
             back->services.mailbox.in_turn(bytes_to_tell(piece.keys), [back, check] {
                 if (!back->is_gone()) check_further(back, check);
             });
-        },
-        [](const CallPtr& back, core::Failure failure) {
-            respond(back, to_problem(failure, false));
         });
 }
 

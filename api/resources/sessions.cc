@@ -123,12 +123,6 @@ SessionList take_sessions(const Machine& state, const Call& call, SessionId afte
     return list;
 }
 
-void write_names(JsonWriter& json, std::string_view field, const std::vector<std::string>& names) {
-    json.key(field).open('[');
-    for (const auto& name : names) json.text(name);
-    json.close(']');
-}
-
 void write_session(JsonWriter& json, const SessionView& view, const core::Leases& leases,
                    bool listed = false) {
     static_assert(fields_of<Session> == 13);
@@ -144,9 +138,9 @@ void write_session(JsonWriter& json, const SessionView& view, const core::Leases
     json.text("created_at", format_time(session.created_at));
     write_expires_in(json, leases, session.id);
     json.number("leader_start", view.leader_start);
-    write_names(json, "held", view.held);
+    json.texts("held", view.held);
     json.number("held_count", view.held_count);
-    write_names(json, "waiting", view.waiting);
+    json.texts("waiting", view.waiting);
     json.number("waiting_count", view.waiting_count);
     json.number("keys", view.keys);
     if (!listed) json.number("revision", view.revision);  // A list says it once.

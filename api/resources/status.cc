@@ -11,21 +11,15 @@
 namespace gavel::api {
 namespace {
 
-void write_texts(JsonWriter& json, std::string_view name, const std::vector<std::string>& texts) {
-    json.key(name).open('[');
-    for (const auto& text : texts) json.text(text);
-    json.close(']');
-}
-
 void write_port(JsonWriter& json, std::string_view name, const TlsStatus::Port& port) {
     json.key(name).open('{').text("mode", to_string(port.mode));
     json.flag("needs_certificate", port.needs_certificate);
-    write_texts(json, "plain", port.plain);
+    json.texts("plain", port.plain);
     json.key("authorities").open('[');
     for (const auto& authority : port.authorities) {
         json.open('{').text("subject", authority.subject).text("sha256", authority.sha256);
         json.text("begins", format_time(authority.begins.time_since_epoch().count() * 1'000));
-        write_texts(json, "used_by", authority.used_by);
+        json.texts("used_by", authority.used_by);
         json.close('}');
     }
     json.close(']').close('}');
@@ -50,8 +44,8 @@ void write_access_status(JsonWriter& json, const Call& call) {
     json.key("access").open('{').flag("narrowed", access_state->is_narrowed());
     json.number("refusals", rate_limiter.refusals)
         .number("anonymous_requests", rate_limiter.anonymous_requests);
-    write_texts(json, "anonymous_addresses",
-                rate_limiter.anonymous_addresses(std::chrono::steady_clock::now()));
+    json.texts("anonymous_addresses",
+               rate_limiter.anonymous_addresses(std::chrono::steady_clock::now()));
     json.close('}');
 }
 

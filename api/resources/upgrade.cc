@@ -123,8 +123,7 @@ void poll_upgrade(const CallPtr& call, Upgrade upgrade) {
 // This member may be the one that is cut off, so the response gives no advice and the client may
 // try another member.
 void respond_with_unreachable_members(const CallPtr& call, core::Failure failure) {
-    if (failure.kind != core::Failure::Kind::no_leader)
-        return respond(call, to_problem(failure, false));
+    if (failure.kind != core::Failure::Kind::no_leader) return respond_to_failure(call, failure);
     look_at_status(call, [failure](const CallPtr& back, const core::Status& status) {
         Problem problem = to_problem(failure, false);
         for (const core::Obstacle& each : core::obstacles_to_upgrade(status, reports_timeout)) {

@@ -17,7 +17,6 @@
 namespace gavel::api {
 namespace {
 
-using statemachine::Change;
 using statemachine::Event;
 using statemachine::KeyValue;
 using statemachine::Machine;
@@ -382,7 +381,7 @@ void start_stream(const CallPtr& call, const WatchRequest& asked, const Start& s
 void not_there_yet(const CallPtr& call, const WatchRequest& asked, core::Failure failure) {
     if (asked.resumed && !asked.wait) return come_again(call);
     if (!asked.wait || !asked.since || failure.kind != core::Failure::Kind::timed_out) {
-        return respond(call, to_problem(failure, false));
+        return respond_to_failure(call, failure);
     }
     answer_nothing_yet(call, *asked.since);
 }
@@ -511,9 +510,6 @@ void wait_for_key(const CallPtr& call, core::ReadOptions options, milliseconds w
             };
             std::make_shared<OnceWatcher>(back, answer, std::move(place))
                 ->start(core::WatchFilter{.keys = {back->name}}, left, attention);
-        },
-        [](const CallPtr& back, core::Failure failure) {
-            respond(back, to_problem(failure, false));
         });
 }
 

@@ -72,10 +72,6 @@ Problem schema_violation(const Call& call, std::string_view key,
                 ",\"violations\":" + violations.take()};
 }
 
-void respond_to_failure(const CallPtr& call, core::Failure failure) {
-    respond(call, to_problem(failure, false));
-}
-
 // Validates the values of one command in slices. It is owned by its pending task or query, and used
 // only on the call's HTTP thread.
 class SchemaValidator : public std::enable_shared_from_this<SchemaValidator> {
@@ -115,8 +111,7 @@ private:
                 return state.plan(command);
             },
             [self = shared_from_this()](const CallPtr&, const statemachine::RollBackPlan& plan,
-                                        std::uint64_t) { self->validate_plan(plan); },
-            respond_to_failure);
+                                        std::uint64_t) { self->validate_plan(plan); });
     }
 
     // Returns the cost in bytes, or 0 if no schema applies to any value. A unit of effort takes
@@ -192,8 +187,7 @@ private:
             [self = shared_from_this()](const CallPtr&, bool, std::uint64_t) {
                 self->is_final_ = true;
                 self->enqueue(self->estimate_cost());
-            },
-            respond_to_failure);
+            });
     }
 
     bool is_late() const { return std::chrono::steady_clock::now() >= deadline_; }
