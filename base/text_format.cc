@@ -1,6 +1,7 @@
 #include "base/text_format.h"
 
 #include <array>
+#include <ctime>
 #include <sstream>
 
 #include "base/utf8.h"
@@ -27,6 +28,30 @@ std::string size_text(std::uint64_t bytes) {
     text.precision(unit == 0 || value >= 100 ? 0 : 1);
     text << std::fixed << value << ' ' << units.at(unit);
     return text.str();
+}
+
+std::string count_text(std::uint64_t count, const std::string& noun) {
+    return std::to_string(count) + ' ' + noun + (count == 1 ? "" : "s");
+}
+
+std::string format_utc(std::chrono::sys_seconds time, const char* format) {
+    const std::time_t seconds = time.time_since_epoch().count();
+    std::tm parts{};
+    ::gmtime_r(&seconds, &parts);
+    std::array<char, 64> text{};
+    return {text.data(), std::strftime(text.data(), text.size(), format, &parts)};
+}
+
+std::vector<std::string> split_list(std::string_view text) {
+    constexpr std::string_view blanks = " \t\r\n";
+    std::vector<std::string> entries;
+    while (!text.empty()) {
+        const auto comma = text.find(',');
+        std::string& entry = entries.emplace_back(text.substr(0, comma));
+        entry.erase(entry.find_last_not_of(blanks) + 1).erase(0, entry.find_first_not_of(blanks));
+        text.remove_prefix(comma == std::string_view::npos ? text.size() : comma + 1);
+    }
+    return entries;
 }
 
 }  // namespace gavel

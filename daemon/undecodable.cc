@@ -1,8 +1,6 @@
 #include "daemon/undecodable.h"
 
-#include <charconv>
-#include <system_error>
-
+#include "base/text_format.h"
 #include "proto/codec.h"
 
 namespace gavel::daemon {
@@ -11,9 +9,8 @@ std::optional<Slots> parse_slots(std::string_view text) {
     Slots slots;
     while (!text.empty()) {
         const std::string_view one = text.substr(0, text.find(','));
-        std::uint64_t number = 0;
-        const auto [end, error] = std::from_chars(one.data(), one.data() + one.size(), number);
-        if (error != std::errc{} || end != one.data() + one.size() || number == 0) return {};
+        const std::uint64_t number = parse_integer(one).value_or(0);
+        if (number == 0) return {};
         slots.insert({number});
         if (slots.size() > skipped_slots_max) return {};
         text.remove_prefix(one.size());

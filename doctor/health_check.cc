@@ -56,17 +56,11 @@ std::string join_sentences(const std::string& first, const std::string& then) {
     return first + (first.empty() || then.empty() ? "" : " ") + then;
 }
 
-std::string with_commas(const std::vector<std::string>& names) {
-    std::string text;
-    for (const std::string& name : names) text += (text.empty() ? "" : ", ") + name;
-    return text;
-}
-
 // Returns an empty string if all running voters can vote. Otherwise this advice comes first, so
 // that the operator does not debug a healthy network.
 std::string advice_on_running_voters(const Margin& margin) {
-    const std::string unwritable = with_commas(margin.unwritable);
-    const std::string behind = with_commas(margin.behind);
+    const std::string unwritable = join_list(margin.unwritable);
+    const std::string behind = join_list(margin.behind);
     return join_sentences(
         unwritable.empty()
             ? ""
@@ -96,10 +90,6 @@ bool has_own_finding(AlarmCode code) {
     using enum AlarmCode;
     return code == upgrade_available || code == plaintext_allowed || code == plaintext_in_use ||
            code == anonymous_unrestricted;
-}
-
-std::string count(std::size_t number, const std::string& one) {
-    return std::to_string(number) + ' ' + one + (number == 1 ? "" : "s");
 }
 
 }  // namespace
@@ -307,7 +297,7 @@ void HealthCheck::check_margin() {
     const char* verb =
         margin.alive == 1 ? " is reachable, quorum is " : " are reachable, quorum is ";
     const std::string state =
-        std::to_string(margin.alive) + " of " + count(margin.voters, "voter") +
+        std::to_string(margin.alive) + " of " + count_text(margin.voters, "voter") +
         (view_.partitioned.empty() && margin.unwritable.empty() && margin.behind.empty()
              ? verb
              : " can vote, quorum is ") +
@@ -332,7 +322,7 @@ void HealthCheck::check_margin() {
     }
     if (margin.voters > 1 && margin.voters % 2 == 0) {
         add(Level::warning, "even-voters", "",
-            count(margin.voters, "voter") + " tolerate no more failures than " +
+            count_text(margin.voters, "voter") + " tolerate no more failures than " +
                 std::to_string(margin.voters - 1),
             "Add a voter (gavel member promote) or remove one (gavel member rm).");
     }
@@ -427,8 +417,7 @@ void HealthCheck::check_anonymous() {
         const auto& own = status->access.anonymous_addresses;
         addresses.insert(own.begin(), own.end());
     }
-    std::string clients;
-    for (const auto& address : addresses) clients += (clients.empty() ? "" : ", ") + address;
+    const std::string clients = join_list(addresses);
     const std::string usage = view_.knows_anonymous_clients
                                   ? (clients.empty() ? "no client" : shorten(clients, 200)) +
                                         " made anonymous requests in the last 10 minutes"
@@ -444,9 +433,8 @@ void HealthCheck::check_versions() {
         versions.insert(status->version);
     }
     if (versions.size() < 2) return;
-    std::string all;
-    for (const auto& version : versions) all += (all.empty() ? "" : ", ") + version;
-    add(Level::warning, "versions-differ", "", "members run different versions: " + all,
+    add(Level::warning, "versions-differ", "",
+        "members run different versions: " + join_list(versions),
         "Upgrade the remaining members one at a time (see upgrade.md).");
 }
 

@@ -12,10 +12,6 @@
 
 namespace gavel::persistence {
 
-Descriptor::~Descriptor() {
-    if (number_ >= 0) ::close(number_);
-}
-
 std::uint64_t size_of(const Descriptor& file) {
     struct stat info {};
     if (::fstat(file.get(), &info) != 0) throw DiskError{"read the size of a row file", errno};

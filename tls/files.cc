@@ -10,6 +10,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/descriptor.h"
 #include "base/hash.h"
 #include "base/hex.h"
 #include "tls/pem.h"
@@ -43,10 +44,9 @@ Text read_pem_file(const File& file) {
         return ConfigError{file.option + ": expected the path of a file, not its content"};
     }
     // Without O_NONBLOCK, opening a pipe would wait for its writer.
-    const int descriptor = ::open(file.path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    if (descriptor < 0) return file_error(file, read_error().what);
-    Text text = read_regular_file(descriptor);
-    ::close(descriptor);
+    const Descriptor opened(::open(file.path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+    if (opened.get() < 0) return file_error(file, read_error().what);
+    Text text = read_regular_file(opened.get());
     if (!text) return file_error(file, text.error().what);
     return text;
 }

@@ -3,10 +3,9 @@
 #include <openssl/x509_vfy.h>
 
 #include <algorithm>
-#include <array>
-#include <ctime>
 #include <utility>
 
+#include "base/text_format.h"
 #include "tls/context.h"
 #include "tls/port_verification.h"
 
@@ -32,13 +31,7 @@ const Certificate* find_worse_by_date(const KeyPair& next, const KeyPair& old,
     return rank(worst) < rank(*std::ranges::min_element(old.chain, {}, rank)) ? &worst : nullptr;
 }
 
-std::string format_date(Date date) {
-    const std::time_t seconds = date.time_since_epoch().count();
-    std::tm fields{};
-    ::gmtime_r(&seconds, &fields);
-    std::array<char, 32> text{};
-    return {text.data(), std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%SZ", &fields)};
-}
+std::string format_date(Date date) { return format_utc(date, "%Y-%m-%dT%H:%M:%SZ"); }
 
 std::string describe_invalid_dates(const Certificate& certificate) {
     const auto [begins, ends] = certificate.validity();

@@ -12,6 +12,7 @@
 #include <memory>
 #include <system_error>
 
+#include "base/descriptor.h"
 #include "base/hex.h"
 #include "base/invariant.h"
 #include "tls/text_encoding.h"
@@ -142,12 +143,10 @@ Result<std::string, ConfigError> read_token_file(const std::string& option,
     if (redact_secrets(path) != path)
         return ConfigError{option + ": expected the path of a file, not the token itself"};
     const std::string source = path + " (" + option + ')';
-    const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-    if (file < 0)
+    const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    if (file.get() < 0)
         return ConfigError{source + " cannot be read: " + std::generic_category().message(errno)};
-    auto token = read_token(file, source, false);
-    ::close(file);
-    return token;
+    return read_token(file.get(), source, false);
 }
 
 std::string redact_secrets(std::string text) {

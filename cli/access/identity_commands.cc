@@ -1,8 +1,8 @@
 #include <CLI/CLI.hpp>
-#include <charconv>
 #include <memory>
 #include <nlohmann/json.hpp>
 
+#include "base/text_format.h"
 #include "cli/access/access_call.h"
 #include "cli/client/api_call.h"
 #include "cli/commands.h"
@@ -31,19 +31,17 @@ struct IdentityOptions {
 void parse_identity_limit(const std::string& text, nlohmann::json& limits) {
     const auto equals = text.find('=');
     const std::string value = equals == std::string::npos ? "" : text.substr(equals + 1);
-    std::uint64_t number = 0;
-    const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
-    const bool is_number = error == std::errc{} && end == value.data() + value.size();
+    const auto number = parse_integer(value);
     const std::string name = text.substr(0, equals);
     const bool is_known = name == "rate" || name == "sessions" || name == "idempotency_keys" ||
                           name == "waits" || name == "streams";
-    if (!is_known || (!is_number && value != "none")) {
+    if (!is_known || (!number && value != "none")) {
         throw CLI::ValidationError("--limit",
                                    "'" + text +
                                        "' is invalid; use NAME=NUMBER or NAME=none, where NAME is "
                                        "rate, sessions, idempotency_keys, waits or streams");
     }
-    limits[name] = is_number ? nlohmann::json(number) : nlohmann::json();
+    limits[name] = number ? nlohmann::json(*number) : nlohmann::json();
 }
 
 int list_identities(const Context& context) {

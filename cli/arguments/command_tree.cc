@@ -3,6 +3,8 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 
+#include "base/text_format.h"
+
 namespace gavel::cli {
 
 namespace {
@@ -105,9 +107,7 @@ CommandNode describe_commands(const CLI::App& app) { return describe_under(app, 
 
 std::string Parameter::term() const {
     if (is_positional()) return value;
-    std::string text;
-    for (const auto& flag : flags) text += (text.empty() ? "" : ", ") + flag;
-    return text + (value.empty() ? "" : " " + value);
+    return join_list(flags) + (value.empty() ? "" : " " + value);
 }
 
 std::string synopsis(const CommandNode& command) { return synopsis_with(command, true); }

@@ -2,8 +2,8 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <charconv>
 
+#include "base/text_format.h"
 #include "cli/common/duration.h"
 
 namespace gavel::cli {
@@ -35,10 +35,8 @@ CLI::Option* add_number(CLI::App& app, const std::string& flags,
                         std::optional<std::uint64_t>& number, const std::string& help,
                         std::uint64_t at_least) {
     const auto read = [&number, flags, at_least](const std::string& text) {
-        std::uint64_t value = 0;
-        const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-        const bool whole = error == std::errc{} && end == text.data() + text.size();
-        if (!whole || value < at_least || value > number_max) {
+        const auto value = parse_integer(text);
+        if (!value || *value < at_least || *value > number_max) {
             throw CLI::ValidationError(flags, "'" + text + "' is not an integer from " +
                                                   std::to_string(at_least) + " to 2^53 - 1");
         }
@@ -57,8 +55,7 @@ CLI::Option* add_name(CLI::App& app, const std::string& flags, std::string& name
 CLI::Option* add_choice(CLI::App& app, const std::string& flags,
                         const std::vector<std::string>& names,
                         const std::function<void(std::size_t)>& chosen, const std::string& help) {
-    std::string list;
-    for (const auto& name : names) list += (list.empty() ? "" : "|") + name;
+    const std::string list = join_list(names, "|");
     const auto read = [names, chosen, list](const std::string& text) {
         const auto found = std::find(names.begin(), names.end(), text);
         if (found == names.end())

@@ -12,11 +12,7 @@ namespace {
 constexpr std::string_view default_port = "7400";
 
 bool is_port(std::string_view text) {
-    const bool digits =
-        std::all_of(text.begin(), text.end(), [](char c) { return c >= '0' && c <= '9'; });
-    if (!digits || text.empty() || text.size() > 5) return false;
-    const int number = std::stoi(std::string(text));
-    return number >= 1 && number <= 65535;
+    return text.size() <= 5 && parse_integer<std::uint16_t>(text).value_or(0) != 0;
 }
 
 Result<Endpoint, Complaint> parse_socket(std::string_view text) {
@@ -93,15 +89,8 @@ bool same_place(std::string_view one, std::string_view other) {
 }
 
 std::vector<std::string> split_endpoints(std::string_view list) {
-    std::vector<std::string> entries;
-    while (!list.empty()) {
-        const auto comma = std::min(list.find(','), list.size());
-        std::string entry(list.substr(0, comma));
-        entry.erase(entry.find_last_not_of(" \t\r\n") + 1)
-            .erase(0, entry.find_first_not_of(" \t\r\n"));
-        if (!entry.empty()) entries.push_back(std::move(entry));
-        list.remove_prefix(std::min(comma + 1, list.size()));
-    }
+    std::vector<std::string> entries = split_list(list);
+    std::erase_if(entries, [](const std::string& entry) { return entry.empty(); });
     return entries;
 }
 

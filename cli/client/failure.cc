@@ -10,24 +10,18 @@ namespace gavel::cli {
 
 namespace {
 
-std::string text_member(const nlohmann::json& object, const char* name) {
-    const auto found = object.find(name);
-    return found != object.end() && found->is_string() ? found->get<std::string>() : std::string();
-}
-
 // Whether it is trouble of one member or of a moment. That a lock is held or a limit reached may
 // pass as well, but it is the cluster's answer, which no other member betters.
 bool may_pass(const Failure& failure, const nlohmann::json& problem) {
     if (failure.status == 429 && problem.is_object() &&
-        text_member(problem, "limit") == "identity_rate")
+        string_in(problem, "limit") == "identity_rate")
         return true;
     if (failure.status < 500 && failure.status != 408) return false;
     // No call of ours does harm when it is sent twice (see Call).
     if (failure.code == "outcome-unknown") return true;
     // A proxy in between, or a server that is not Gavel's.
     if (!problem.is_object()) return failure.status >= 502 && failure.status <= 504;
-    const auto retryable = problem.find("retryable");
-    return retryable != problem.end() && retryable->is_boolean() && retryable->get<bool>();
+    return flag_in(problem, "retryable");
 }
 
 }  // namespace
@@ -36,10 +30,10 @@ Failure failure_of(const HttpResponse& response) {
     Failure failure{.status = response.status, .body = response.body};
     const auto problem = parse_json(response.body);
     if (problem.is_object()) {
-        failure.code = text_member(problem, "code");
-        failure.detail = text_member(problem, "detail");
-        if (failure.detail.empty()) failure.detail = text_member(problem, "title");
-        failure.request_id = text_member(problem, "request_id");
+        failure.code = string_in(problem, "code");
+        failure.detail = string_in(problem, "detail");
+        if (failure.detail.empty()) failure.detail = string_in(problem, "title");
+        failure.request_id = string_in(problem, "request_id");
     }
     if (failure.code == "tls-required" || failure.code == "certificate-required") {
         failure.mismatch = Failure::Mismatch::other;

@@ -1,10 +1,11 @@
 #include "cli/commands/backup_directory.h"
 
 #include <algorithm>
-#include <array>
 #include <ctime>
 #include <functional>
 #include <string>
+
+#include "base/text_format.h"
 
 namespace gavel::cli {
 namespace {
@@ -13,13 +14,7 @@ using std::chrono::sys_seconds;
 
 constexpr const char* name_format = "gavel-%Y%m%dT%H%M%SZ.backup";
 
-std::string backup_name(sys_seconds time) {
-    const std::time_t seconds = time.time_since_epoch().count();
-    std::tm parts{};
-    ::gmtime_r(&seconds, &parts);
-    std::array<char, 64> name{};
-    return {name.data(), std::strftime(name.data(), name.size(), name_format, &parts)};
-}
+std::string backup_name(sys_seconds time) { return format_utc(time, name_format); }
 
 std::optional<sys_seconds> time_in(const std::string& name) {
     std::tm parts{};

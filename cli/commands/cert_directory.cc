@@ -11,6 +11,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/descriptor.h"
 #include "cli/common/rfc3339.h"
 #include "cli/common/text.h"
 #include "cli/files/atomic_file.h"
@@ -33,21 +34,11 @@ struct FileToWrite {
 };
 
 // Waits until no other command uses the directory. A file system without locks is used unlocked.
-class DirectoryLock {
-public:
-    explicit DirectoryLock(const std::filesystem::path& folder)
-        : descriptor_(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)) {
-        if (descriptor_ >= 0) ::flock(descriptor_, LOCK_EX);
-    }
-    ~DirectoryLock() {
-        if (descriptor_ >= 0) ::close(descriptor_);
-    }
-    DirectoryLock(const DirectoryLock&) = delete;
-    DirectoryLock& operator=(const DirectoryLock&) = delete;
-
-private:
-    int descriptor_;
-};
+Descriptor lock_directory(const std::filesystem::path& folder) {
+    Descriptor directory(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (directory.get() >= 0) ::flock(directory.get(), LOCK_EX);
+    return directory;
+}
 
 std::string cert_role_name(CertRole role) { return role == CertRole::member ? "member" : "client"; }
 
@@ -163,7 +154,7 @@ Result<tls::Key, Complaint> key_for(const CertFiles& files, bool renew) {
 Result<std::vector<IssuedCert>, Complaint> make_authorities(const std::filesystem::path& folder,
                                                             tls::Validity validity) {
     if (auto complaint = make_private_folder(folder)) return *complaint;
-    const DirectoryLock directory_lock(folder);
+    const Descriptor directory_lock = lock_directory(folder);
     // During a rotation, old and new CAs are in one bundle, and operators must be able to tell them
     // apart.
     const std::string suffix = " CA " + random_id().substr(0, 8);
@@ -187,7 +178,7 @@ Result<std::vector<IssuedCert>, Complaint> make_authorities(const std::filesyste
 
 Result<IssuedCert, Complaint> make_certificate(const std::filesystem::path& folder,
                                                CertRequest request, tls::Date now) {
-    const DirectoryLock directory_lock(folder);
+    const Descriptor directory_lock = lock_directory(folder);
     const CertFiles ca_files = files_of_authority(folder, request.role);
     const auto authority = load_authority(ca_files, now);
     if (!authority) return authority.error();

@@ -203,7 +203,7 @@ int preview_removal(const Context& context, const RemoveOptions& options) {
     const auto& credentials = context.endpoints.front().credentials;
     const bool is_partial = credentials && credentials->saw_partial_response;
     context.say(std::string("dry run: would remove ") + (is_partial ? "at least " : "") +
-                std::to_string(count) + (count == 1 ? " key" : " keys"));
+                count_text(count, "key"));
     return exit_success;
 }
 
@@ -310,7 +310,7 @@ private:
     }
 
     std::string count_of(std::uint64_t count) const {
-        return std::to_string(count) + (count == 1 ? " key of " : " keys of ") + options_.key;
+        return count_text(count, "key") + " of " + options_.key;
     }
 
     const Context& context_;

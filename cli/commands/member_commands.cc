@@ -14,6 +14,7 @@
 #include "cli/client/api_call.h"
 #include "cli/client/endpoint.h"
 #include "cli/commands.h"
+#include "cli/common/json.h"
 #include "cli/common/text.h"
 #include "cli/exit_code.h"
 #include "cli/output/render.h"
@@ -62,13 +63,8 @@ std::string joined(const json& object, const char* list) {
     return text;
 }
 
-bool is_true(const json& object, const char* member) {
-    const auto found = object.find(member);
-    return found != object.end() && found->is_boolean() && found->get<bool>();
-}
-
 std::string role_of(const json& member) {
-    return text_of(member, "role") + (is_true(member, "wants_vote") ? ", promotion pending" : "");
+    return text_of(member, "role") + (flag_in(member, "wants_vote") ? ", promotion pending" : "");
 }
 
 // "member 4 (n4)"
@@ -134,7 +130,7 @@ void print_plan(const Context& context, const json& plan) {
     context.out << '\n';
     const auto yes_or_no = [](const char* member) {
         return [member](const json& each) {
-            return std::string(is_true(each, member) ? "yes" : "no");
+            return std::string(flag_in(each, member) ? "yes" : "no");
         };
     };
     const auto tone_of_answer = [](const std::string& answer) {
@@ -210,7 +206,7 @@ int show_change(const Context& context, const Result<json, Failure>& answer, con
                 const std::string& done) {
     if (!answer) return context.fail(answer.error());
     if (terms.dry_run) return show_plan(context, *answer, terms);
-    const bool governs = is_true(*answer, "governs");
+    const bool governs = flag_in(*answer, "governs");
     if (context.format == Format::value) {
         context.out << text_of(*answer, "epoch") << '\n';
     } else if (context.format != Format::table) {

@@ -80,8 +80,7 @@ Table table_of(const TopView& view) {
 }
 
 std::string margin_text(const TopView& view) {
-    const std::string voters =
-        std::to_string(view.voters) + (view.voters == 1 ? " voter, " : " voters, ");
+    const std::string voters = count_text(view.voters, "voter") + ", ";
     if (view.unsure > 0 && view.tolerated + static_cast<long>(view.unsure) >= 0)
         return voters + "not all could be queried";
     return voters +

@@ -5,7 +5,6 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -53,13 +52,6 @@ struct WatchOptions {
     std::optional<EventId> since{};
     std::optional<std::uint64_t> count{};  // Stop after so many events.
 };
-
-std::optional<std::uint64_t> to_revision(const std::string& text) {
-    std::uint64_t revision = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), revision);
-    if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-    return revision;
-}
 
 class Watch {
 public:
@@ -185,7 +177,7 @@ private:
             return true;
         }
         if (!data.is_object()) return true;
-        const auto revision = to_revision(text_of(data, "revision"));
+        const auto revision = parse_integer(text_of(data, "revision"));
         if (!revision || !position_.is_new(*revision, id)) return true;
         if (options_.snapshot) remember(event.type, *revision, data);
         return tell(event.type, *revision, data);
@@ -213,7 +205,7 @@ private:
     // brings it anew, as it is then. What was shown of it is not shown again.
     bool take_of_snapshot(const std::string& type, const nlohmann::json& data) {
         const std::string name = identity_of(data);
-        const auto revision = to_revision(text_of(data, "revision"));
+        const auto revision = parse_integer(text_of(data, "revision"));
         if (!revision) return true;
         if (leaves(type, data)) return there_.erase(name) == 0 || tell(type, *revision, data);
         auto& seen = there_[name];
@@ -245,7 +237,7 @@ private:
     }
 
     bool close_snapshot(const std::optional<EventId>& id, const nlohmann::json& data) {
-        const auto revision = to_revision(text_of(data, "revision"));
+        const auto revision = parse_integer(text_of(data, "revision"));
         if (!id || !revision) return true;
         for (auto at = there_.begin(); at != there_.end();) {
             const bool is_missing = at->second.stream != streams_;
@@ -304,7 +296,7 @@ private:
             for (auto& [name, seen] : there_) seen.stream = 0;
         }
         const auto told = data.is_object() ? data : nlohmann::json::object();
-        const auto revision = to_revision(text_of(told, "revision")).value_or(0);
+        const auto revision = parse_integer(text_of(told, "revision")).value_or(0);
         if (is_for_programs()) show("reset", revision, told);
         return context_.command.empty() || run_command("reset", revision, told);
     }

@@ -230,4 +230,19 @@ std::string text_of(const json& object, const std::string& member) {
     return found->is_string() ? found->get<std::string>() : write_json(*found);
 }
 
+std::uint64_t number_in(const json& object, const char* member) {
+    const auto found = object.find(member);
+    return found != object.end() && found->is_number_unsigned() ? found->get<std::uint64_t>() : 0;
+}
+
+std::string string_in(const json& object, const char* member) {
+    const auto found = object.find(member);
+    return found != object.end() && found->is_string() ? found->get<std::string>() : "";
+}
+
+bool flag_in(const json& object, const char* member, bool otherwise) {
+    const auto found = object.find(member);
+    return found != object.end() && found->is_boolean() ? found->get<bool>() : otherwise;
+}
+
 }  // namespace gavel::cli

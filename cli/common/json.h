@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
@@ -26,5 +27,10 @@ std::string write_json(const nlohmann::json& document, int indent = -1);
 // Returns a member as text: a string without quotes, nothing if it is missing or null, and any
 // other value as JSON.
 std::string text_of(const nlohmann::json& object, const std::string& member);
+
+// These return a member, or 0, "" or `otherwise` if it is missing or has another type.
+std::uint64_t number_in(const nlohmann::json& object, const char* member);
+std::string string_in(const nlohmann::json& object, const char* member);
+bool flag_in(const nlohmann::json& object, const char* member, bool otherwise = false);
 
 }  // namespace gavel::cli

@@ -1,8 +1,8 @@
 #include "cli/common/rfc3339.h"
 
-#include <array>
 #include <charconv>
-#include <ctime>
+
+#include "base/text_format.h"
 
 namespace gavel::cli {
 
@@ -40,13 +40,9 @@ std::optional<std::chrono::system_clock::time_point> parse_rfc3339(std::string_v
 }
 
 std::string write_rfc3339(std::chrono::sys_seconds time) {
-    const std::time_t seconds = time.time_since_epoch().count();
-    std::tm parts{};
-    gmtime_r(&seconds, &parts);
-    std::array<char, 40> text{};
-    const std::size_t size = std::strftime(text.data(), text.size(), "%FT%T.000Z", &parts);
+    const std::string text = format_utc(time, "%FT%T.000Z");
     constexpr std::size_t whole = 24;  // A year before 1000 comes without its zeros.
-    return std::string(size < whole ? whole - size : 0, '0').append(text.data(), size);
+    return std::string(text.size() < whole ? whole - text.size() : 0, '0') + text;
 }
 
 }  // namespace gavel::cli

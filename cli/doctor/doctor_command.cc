@@ -30,14 +30,11 @@ std::string summary(const Survey& survey) {
     for (const auto& member : best.members) {
         if (member.id == best.status.leader) leader = member.name + " is the leader";
     }
-    const auto members = best.members.size();
-    const std::string head =
-        std::to_string(members) + (members == 1 ? " member, " : " members, ") + leader + ", ";
+    const std::string head = count_text(best.members.size(), "member") + ", " + leader + ", ";
     if (margin.lacks_quorum()) return head + "quorum lost";
     if (margin.unsure > 0) return head + "fault tolerance unknown";
     return head + std::to_string(std::max(margin.tolerated(), 0L)) + " of " +
-           std::to_string(margin.voters) + (margin.voters == 1 ? " voter" : " voters") +
-           " can fail";
+           count_text(margin.voters, "voter") + " can fail";
 }
 
 void print_for_people(const Context& context, const Survey& survey,

@@ -27,7 +27,7 @@ Finding restart_holder_finding(const Survey& survey, const KnownMember& member) 
                                          : find_stop_blockers(*survey.best(), member.id, 0);
     return {Finding::Level::note, "restart-waits", member.name,
             blockers.empty() ? "the member is next to restart"
-                             : "its restart is waiting because " + join_clauses(blockers),
+                             : "its restart is waiting because " + join_list(blockers),
             "The restart continues when all other voters are healthy. If the member's host has "
             "failed, run: gavel session end " +
                 queue.holder->session};

@@ -27,12 +27,6 @@ struct PortTexts {
     std::string plaintext_advice;  // This advice is given while plaintext connections are in use.
 };
 
-std::string listed(const Names& names) {
-    std::string text;
-    for (const std::string& name : names) text += (text.empty() ? "" : ", ") + name;
-    return text;
-}
-
 // Diagnoses the TLS state of one port from the reports of all members.
 class PortDiagnosis {
 public:
@@ -51,9 +45,10 @@ public:
         if (with_tls_.empty()) return;
         if (!by_mode_["off"].empty() || !by_mode_["prefer"].empty()) found.push_back(next_step());
         if (!strict_.empty() && !lenient_.empty()) {
-            found.push_back({Finding::Level::problem, "certificates-differ", listed(lenient_),
-                             "it accepts clients without a certificate, unlike " + listed(strict_),
-                             "Use the same --tls-client-ca and --tls-client on all members."});
+            found.push_back(
+                {Finding::Level::problem, "certificates-differ", join_list(lenient_),
+                 "it accepts clients without a certificate, unlike " + join_list(strict_),
+                 "Use the same --tls-client-ca and --tls-client on all members."});
         }
         if (authorities_.size() < 2) return;
         for (const auto& [sha256, authority] : authorities_)
@@ -88,7 +83,7 @@ private:
 
     Finding next_step() {
         const auto step = [](const Names& who, const std::string& what, const std::string& advice) {
-            return Finding{Finding::Level::warning, "tls-next", listed(who), what, advice};
+            return Finding{Finding::Level::warning, "tls-next", join_list(who), what, advice};
         };
         const std::string require = texts_.mode_option + " require";
         if (!by_mode_["off"].empty()) {
@@ -99,13 +94,13 @@ private:
         const std::string what = "plaintext connections are still accepted from " + texts_.party;
         if (!plain_.empty()) {
             return step(by_mode_["prefer"],
-                        what + "; " + require + " would disconnect " + listed(plain_),
+                        what + "; " + require + " would disconnect " + join_list(plain_),
                         texts_.plaintext_advice);
         }
         if (!not_queried_.empty()) {
             return step(
                 by_mode_["prefer"], what,
-                "Run gavel doctor again when it can also query " + listed(not_queried_) + ".");
+                "Run gavel doctor again when it can also query " + join_list(not_queried_) + ".");
         }
         const std::string caution =
             texts_.port == &MemberStatus::clients ? rare_clients_caution() : "";
@@ -125,16 +120,16 @@ private:
         Names lacking = with_authorities_;
         for (const std::string& member : authority.trusted_by) lacking.erase(member);
         const std::string& option = texts_.authority_option;
-        const std::string users = listed(authority.used_by);
+        const std::string users = join_list(authority.used_by);
         if (!lacking.empty()) {
             const std::string what =
                 "its " + option + " does not contain the CA " + authority.label;
             if (users.empty()) {
-                return {Finding::Level::warning, "ca-next", listed(lacking), what,
+                return {Finding::Level::warning, "ca-next", join_list(lacking), what,
                         "If this is the new CA, add it to that file. Otherwise, remove it from the "
                         "other members."};
             }
-            return {Finding::Level::warning, "ca-next", listed(lacking),
+            return {Finding::Level::warning, "ca-next", join_list(lacking),
                     what + ", so it rejects " + users,
                     "Add the CA to that file. If this is the old CA, remove it everywhere once it "
                     "is no longer in use."};
@@ -146,9 +141,9 @@ private:
                     "client stays listed until ten minutes after its connection closes."};
         }
         if (!not_queried_.empty()) {
-            return {Finding::Level::note, "ca-next", "",
-                    what + " may disconnect a client or member",
-                    "Run gavel doctor again when it can also query " + listed(not_queried_) + "."};
+            return {
+                Finding::Level::note, "ca-next", "", what + " may disconnect a client or member",
+                "Run gavel doctor again when it can also query " + join_list(not_queried_) + "."};
         }
         return {Finding::Level::note, "ca-next", "",
                 what + " would not disconnect any client or member",

@@ -8,6 +8,8 @@
 #include <cerrno>
 #include <utility>
 
+#include "base/descriptor.h"
+
 namespace gavel::cli {
 
 namespace fs = std::filesystem;
@@ -73,12 +75,7 @@ Result<AtomicFile, Complaint> AtomicFile::make(const fs::path& name) {
 }
 
 std::optional<Complaint> AtomicFile::write(std::string_view bytes) {
-    while (!bytes.empty()) {
-        const auto count = ::write(descriptor_, bytes.data(), bytes.size());
-        if (count < 0 && errno == EINTR) continue;
-        if (count < 0) return cannot("write");
-        bytes.remove_prefix(static_cast<std::size_t>(count));
-    }
+    if (!write_all(descriptor_, bytes)) return cannot("write");
     return std::nullopt;
 }
 
@@ -93,12 +90,9 @@ std::optional<Complaint> AtomicFile::finish() {
     if (::rename(temporary_.c_str(), name_.c_str()) != 0) return cannot("create");
     temporary_.clear();
     const fs::path folder = name_.has_parent_path() ? name_.parent_path() : fs::path(".");
-    const int descriptor = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (descriptor < 0) return cannot("sync the directory of");
-    const bool synced = ::fsync(descriptor) == 0;
-    const auto complaint = synced ? std::nullopt : std::optional(cannot("sync the directory of"));
-    ::close(descriptor);
-    return complaint;
+    const Descriptor opened(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (opened.get() < 0 || ::fsync(opened.get()) != 0) return cannot("sync the directory of");
+    return std::nullopt;
 }
 
 }  // namespace gavel::cli

@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "base/descriptor.h"
 #include "cli/files/input.h"
 
 namespace gavel::cli {
@@ -18,15 +19,6 @@ namespace {
 
 Complaint cannot(const std::string& what, const fs::path& path) {
     return {"cannot " + what + ' ' + path.string() + ": " + ::strerror(errno)};
-}
-
-bool write_all(int descriptor, const std::string& text) {
-    for (std::size_t done = 0; done < text.size();) {
-        const auto count = ::write(descriptor, text.data() + done, text.size() - done);
-        if (count < 0 && errno != EINTR) return false;
-        if (count > 0) done += static_cast<std::size_t>(count);
-    }
-    return true;
 }
 
 }  // namespace

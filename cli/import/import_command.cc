@@ -1,6 +1,7 @@
 // This file implements `gavel import`.
 #include <CLI/CLI.hpp>
 
+#include "base/text_format.h"
 #include "cli/arguments/options.h"
 #include "cli/commands.h"
 #include "cli/import/existing_keys.h"
@@ -37,8 +38,8 @@ void print_imported(const Context& context, const ImportPlan& plan, bool is_dry_
     if (context.format == Format::value) {
         context.out << plan.keys.size() << '\n';
     } else if (context.format == Format::table) {
-        context.out << (is_dry_run ? "would copy " : "copied ") << plan.keys.size()
-                    << (plan.keys.size() == 1 ? " key" : " keys");
+        context.out << (is_dry_run ? "would copy " : "copied ")
+                    << count_text(plan.keys.size(), "key");
         context.out << "; unchanged: " << plan.unchanged << ", replaced: " << plan.different.size()
                     << ", ephemeral: " << plan.ephemeral.size()
                     << ", invalid: " << plan.invalid.size() << '\n';

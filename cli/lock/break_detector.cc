@@ -22,11 +22,6 @@ Call read_until(std::string target, std::chrono::milliseconds per_member,
             .patience = left};
 }
 
-std::uint64_t revision_in(const nlohmann::json& document, const char* member) {
-    const auto found = document.find(member);
-    return found != document.end() && found->is_number_unsigned() ? found->get<std::uint64_t>() : 0;
-}
-
 }  // namespace
 
 BreakDetector::BreakDetector(std::string lock, std::string session, std::uint64_t token)
@@ -41,7 +36,7 @@ BreakDetector::Status BreakDetector::check(Client& client, TimeLimits limits) {
                                "&session=" + percent_encode(session_);
     const auto hold = call_json(client, read_until(target, limits.per_member, deadline));
     if (hold) {
-        since_ = std::max(since_, revision_in(*hold, "revision"));
+        since_ = std::max(since_, number_in(*hold, "revision"));
         return Status::intact;
     }
     return hold.error().code == "stale-token" ? read_events(client, limits.per_member, deadline)
@@ -64,8 +59,8 @@ BreakDetector::Status BreakDetector::read_events(Client& client,
         if (is_broken_) return Status::broken;
         // If the history has dropped the oldest events, the remaining ones may still show the
         // break.
-        const auto next = page ? revision_in(*page, "since")
-                               : revision_in(parse_json(page.error().body), "oldest_revision");
+        const auto next = page ? number_in(*page, "since")
+                               : number_in(parse_json(page.error().body), "oldest_revision");
         const bool has_advanced = next > since_;
         since_ = std::max(since_, next);
         if (page) {

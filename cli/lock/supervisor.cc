@@ -9,6 +9,7 @@
 #include <array>
 #include <chrono>
 
+#include "base/descriptor.h"
 #include "base/invariant.h"
 #include "cli/common/duration.h"
 #include "cli/exit_code.h"
@@ -33,13 +34,10 @@ constexpr std::chrono::seconds ending_time{1};
 class BootTimer {
 public:
     BootTimer() : fd_(::timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK)) {
-        invariant(fd_ >= 0, "there is a timer");
+        invariant(fd() >= 0, "there is a timer");
     }
-    ~BootTimer() { ::close(fd_); }
-    BootTimer(const BootTimer&) = delete;
-    BootTimer& operator=(const BootTimer&) = delete;
 
-    int fd() const { return fd_; }
+    int fd() const { return fd_.get(); }
 
     void set(BootClock::time_point when) {
         itimerspec setting{};
@@ -49,11 +47,11 @@ public:
             setting.it_value.tv_sec = seconds.count();
             setting.it_value.tv_nsec = (since_boot - seconds).count();
         }
-        ::timerfd_settime(fd_, TFD_TIMER_ABSTIME, &setting, nullptr);
+        ::timerfd_settime(fd(), TFD_TIMER_ABSTIME, &setting, nullptr);
     }
 
 private:
-    int fd_;
+    const Descriptor fd_;
 };
 
 // A `gavel lock` around this one kills it when that lock is about to pass on: no time is left then.

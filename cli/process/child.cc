@@ -12,6 +12,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/descriptor.h"
 #include "base/invariant.h"
 #include "cli/exit_code.h"
 #include "cli/process/interrupt_detector.h"
@@ -57,17 +58,11 @@ std::vector<char*> pointers(std::vector<std::string>& strings) {
 // child that does not read it breaks nothing.
 int file_with(const std::string& text) {
     const int file = ::memfd_create("gavel-input", MFD_CLOEXEC);
-    std::string_view rest = text;
-    while (file >= 0 && !rest.empty()) {
-        const auto written = ::write(file, rest.data(), rest.size());
-        if (written > 0) {
-            rest.remove_prefix(static_cast<std::size_t>(written));
-        } else if (errno != EINTR) {
-            const int error = errno;
-            ::close(file);
-            errno = error;
-            return -1;
-        }
+    if (file >= 0 && !write_all(file, text)) {
+        const int error = errno;
+        ::close(file);
+        errno = error;
+        return -1;
     }
     if (file >= 0) ::lseek(file, 0, SEEK_SET);
     return file;

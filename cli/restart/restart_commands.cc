@@ -64,7 +64,7 @@ int check_can_stop(const Context& context) {
         return print_verdict(
             context, "can_stop",
             "yes: the other voters have a quorum and are up to date with " + own.status.name,
-            join_clauses(blockers));
+            join_list(blockers));
     }
 }
 

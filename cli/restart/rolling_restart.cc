@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/text_format.h"
 #include "cli/common/duration.h"
 #include "cli/exit_code.h"
 #include "cli/process/child.h"
@@ -179,7 +180,7 @@ private:
             }
             // The token is later than the previous restart, and than the death of any holder.
             const auto blockers = find_stop_blockers(member_.last(), status().id, queue.token);
-            if (!blockers.empty()) member_.report_wait(join_clauses(blockers));
+            if (!blockers.empty()) member_.report_wait(join_list(blockers));
             if (!blockers.empty() || !was_stable) continue;
             if (was_checked) note_.observe(queue);
             if (was_checked && ticket_.announce()) return std::nullopt;

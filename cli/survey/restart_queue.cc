@@ -21,11 +21,6 @@ nlohmann::json field_of(const nlohmann::json& object, const char* name) {
     return object.is_object() ? object.value(name, nlohmann::json()) : nlohmann::json();
 }
 
-std::uint64_t count_in(const nlohmann::json& object, const char* name) {
-    const auto field = field_of(object, name);
-    return field.is_number_unsigned() ? field.get<std::uint64_t>() : 0;
-}
-
 RestartQueue::Entry queue_entry_from(const nlohmann::json& entry) {
     return {text_of(entry, "session"), text_of(entry, "session_name")};
 }
@@ -38,7 +33,7 @@ std::optional<RestartQueue::Restart> restart_in(const nlohmann::json& lock,
         const auto metadata = field_of(holder, "metadata");
         const auto limit = parse_duration(text_of(metadata, "ready_within"));
         return RestartQueue::Restart{*elapsed, limit ? *limit : ready_within_default,
-                                     count_in(metadata, "boot")};
+                                     number_in(metadata, "boot")};
     }
     return std::nullopt;
 }
@@ -92,12 +87,12 @@ Result<RestartQueue, Failure> read_restart_queue(Client& client, Call how, bool 
     };
     const auto lock = get("/v1/locks/" + std::string(restart_lock) + '?');
     if (!lock) return lock.error();
-    RestartQueue state{.revision = count_in(*lock, "revision")};
+    RestartQueue state{.revision = number_in(*lock, "revision")};
     for (const auto& entry : field_of(*lock, "queue"))
         state.waiters.push_back(queue_entry_from(entry));
     for (const auto& holder : field_of(*lock, "holders")) {
         state.holder = queue_entry_from(holder);
-        state.token = count_in(holder, "token");
+        state.token = number_in(holder, "token");
     }
     if (state.holder && !state.holder->member().empty()) {
         const auto own = get("/v1/locks/" + percent_encode(name_for(state.holder->member())) + '?');
@@ -118,7 +113,7 @@ Result<RestartQueue, Failure> read_restart_queue(Client& client, Call how, bool 
         if (!value || !field_of(*value, "why").is_string()) continue;
         state.notes[member->name] = {.why = text_of(*value, "why"),
                                      .cancels_waiters = field_of(*value, "ends_turn") == true,
-                                     .revision = count_in(key, "revision")};
+                                     .revision = number_in(key, "revision")};
     }
     return state;
 }

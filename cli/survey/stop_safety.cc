@@ -81,10 +81,4 @@ bool is_restart_lock_abandoned(const Asked& view, const RestartQueue& queue) {
                                         : voter_problem(*member, view.status, queue.token).empty();
 }
 
-std::string join_clauses(const std::vector<std::string>& clauses) {
-    std::string line;
-    for (const auto& clause : clauses) line += (line.empty() ? "" : ", ") + clause;
-    return line;
-}
-
 }  // namespace gavel::cli

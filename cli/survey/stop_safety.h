@@ -26,6 +26,4 @@ std::vector<std::string> find_outage_blockers(const Asked& own, std::uint64_t si
 // after its deadline. No run is left to release the lock in those cases.
 bool is_restart_lock_abandoned(const Asked& view, const RestartQueue& queue);
 
-std::string join_clauses(const std::vector<std::string>& clauses);
-
 }  // namespace gavel::cli

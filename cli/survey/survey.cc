@@ -10,6 +10,7 @@
 #include "cli/client/api_call.h"
 #include "cli/client/credentials.h"
 #include "cli/common/duration.h"
+#include "cli/common/json.h"
 #include "cli/common/rfc3339.h"
 #include "cli/common/text.h"
 
@@ -23,21 +24,6 @@ using std::chrono::system_clock;
 
 // No cluster has more members, nor anybody reason to give more endpoints.
 constexpr std::size_t asked_max = 32;
-
-std::uint64_t number(const json& object, const char* member) {
-    const auto found = object.find(member);
-    return found != object.end() && found->is_number_unsigned() ? found->get<std::uint64_t>() : 0;
-}
-
-std::string text(const json& object, const char* member) {
-    const auto found = object.find(member);
-    return found != object.end() && found->is_string() ? found->get<std::string>() : "";
-}
-
-bool flag(const json& object, const char* member, bool otherwise) {
-    const auto found = object.find(member);
-    return found != object.end() && found->is_boolean() ? found->get<bool>() : otherwise;
-}
 
 // An empty one where the member is missing, or of another type than `empty`.
 json part(const json& object, const char* member, const json& empty) {
@@ -56,29 +42,30 @@ std::vector<std::string> texts(const json& object, const char* member) {
 PortStatus port_from(const json& document, const char* name) {
     const json told = part(part(document, "tls", json::object()), name, json::object());
     if (told.empty()) return {};
-    PortStatus port{.mode = text(told, "mode"), .plain = texts(told, "plain")};
+    PortStatus port{.mode = string_in(told, "mode"), .plain = texts(told, "plain")};
     for (const auto& each : part(told, "authorities", json::array())) {
-        port.authorities.push_back({text(each, "subject"), text(each, "sha256"),
-                                    text(each, "begins"), texts(each, "used_by")});
+        port.authorities.push_back({string_in(each, "subject"), string_in(each, "sha256"),
+                                    string_in(each, "begins"), texts(each, "used_by")});
     }
-    port.needs_certificate = flag(told, "needs_certificate", false);
-    if (const auto watched = parse_duration(text(document["tls"], "watched")))
+    port.needs_certificate = flag_in(told, "needs_certificate");
+    if (const auto watched = parse_duration(string_in(document["tls"], "watched")))
         port.watched = *watched;
     return port;
 }
 
 Alarm alarm_from(const json& object) {
-    const auto code = alarm_code_named(text(object, "code"));
+    const auto code = alarm_code_named(string_in(object, "code"));
     Alarm alarm = make_alarm(code.value_or(AlarmCode::unknown));
-    alarm.severity = severity_named(text(object, "severity")).value_or(alarm.severity);
+    alarm.severity = severity_named(string_in(object, "severity")).value_or(alarm.severity);
     if (definition_of(alarm.code).scope == AlarmScope::peer)
-        alarm.member = static_cast<std::uint16_t>(number(object, "member_id"));
+        alarm.member = static_cast<std::uint16_t>(number_in(object, "member_id"));
     const json values = part(object, "values", json::object());
     for (const auto& [name, value] : values.items()) {
         if (value.is_number_unsigned()) alarm.values.emplace(name, value.get<std::uint64_t>());
         if (value.is_string()) alarm.values.emplace(name, value.get<std::string>());
     }
-    if (!code) alarm.values = {{"text", text(object, "message")}};  // A later version has added it.
+    if (!code)
+        alarm.values = {{"text", string_in(object, "message")}};  // A later version has added it.
     return alarm;
 }
 
@@ -95,43 +82,43 @@ std::vector<Alarm> alarms_from(const json& document) {
 }
 
 MemberStatus status_from(const json& document) {
-    MemberStatus status{.id = number(document, "member_id"),
-                        .name = text(document, "name"),
-                        .role = text(document, "role"),
-                        .leader = number(document, "leader_id"),
-                        .ballot = number(document, "ballot"),
-                        .applied = number(document, "applied"),
-                        .chosen = number(document, "chosen"),
-                        .epoch = number(document, "epoch"),
-                        .alpha = number(document, "alpha"),
-                        .cluster = text(document, "cluster_id"),
-                        .version = text(document, "version"),
-                        .ready = flag(document, "ready", true),
-                        .is_bootstrapping = flag(document, "founding", false),
-                        .sessions = number(document, "sessions"),
-                        .keys = number(document, "keys"),
-                        .key_bytes = number(document, "key_bytes"),
-                        .waiting = number(document, "waiting"),
-                        .watches = number(document, "watches"),
-                        .log_bytes = number(document, "log_bytes"),
-                        .log_bytes_max = number(document, "log_bytes_max"),
-                        .state_bytes = number(document, "state_bytes"),
-                        .state_bytes_max = number(document, "state_bytes_max"),
-                        .elections = number(document, "elections"),
-                        .commits = number(document, "commits"),
-                        .proposals = number(document, "proposals"),
-                        .reads = number(document, "reads")};
-    status.level = std::max(status.level, number(document, "format_level"));
-    status.newest_level = std::max(status.newest_level, number(document, "newest_level"));
-    status.marked_level = std::max(status.marked_level, number(document, "marked_level"));
-    status.compared = number(document, "compared");
-    status.boot = number(document, "boot");
+    MemberStatus status{.id = number_in(document, "member_id"),
+                        .name = string_in(document, "name"),
+                        .role = string_in(document, "role"),
+                        .leader = number_in(document, "leader_id"),
+                        .ballot = number_in(document, "ballot"),
+                        .applied = number_in(document, "applied"),
+                        .chosen = number_in(document, "chosen"),
+                        .epoch = number_in(document, "epoch"),
+                        .alpha = number_in(document, "alpha"),
+                        .cluster = string_in(document, "cluster_id"),
+                        .version = string_in(document, "version"),
+                        .ready = flag_in(document, "ready", true),
+                        .is_bootstrapping = flag_in(document, "founding"),
+                        .sessions = number_in(document, "sessions"),
+                        .keys = number_in(document, "keys"),
+                        .key_bytes = number_in(document, "key_bytes"),
+                        .waiting = number_in(document, "waiting"),
+                        .watches = number_in(document, "watches"),
+                        .log_bytes = number_in(document, "log_bytes"),
+                        .log_bytes_max = number_in(document, "log_bytes_max"),
+                        .state_bytes = number_in(document, "state_bytes"),
+                        .state_bytes_max = number_in(document, "state_bytes_max"),
+                        .elections = number_in(document, "elections"),
+                        .commits = number_in(document, "commits"),
+                        .proposals = number_in(document, "proposals"),
+                        .reads = number_in(document, "reads")};
+    status.level = std::max(status.level, number_in(document, "format_level"));
+    status.newest_level = std::max(status.newest_level, number_in(document, "newest_level"));
+    status.marked_level = std::max(status.marked_level, number_in(document, "marked_level"));
+    status.compared = number_in(document, "compared");
+    status.boot = number_in(document, "boot");
     status.alarms = alarms_from(document);
     if (const auto access = document.find("access");
         access != document.end() && access->is_object()) {
         status.access = {.is_on = true,
-                         .is_narrowed = flag(*access, "narrowed", false),
-                         .refusals = number(*access, "refusals"),
+                         .is_narrowed = flag_in(*access, "narrowed"),
+                         .refusals = number_in(*access, "refusals"),
                          .anonymous_addresses = texts(*access, "anonymous_addresses")};
     }
     status.clients = port_from(document, "clients");
@@ -140,18 +127,18 @@ MemberStatus status_from(const json& document) {
 }
 
 KnownMember member_from(const json& object) {
-    KnownMember member{.id = number(object, "member_id"),
-                       .name = text(object, "name"),
-                       .voter = text(object, "role") == "voter",
-                       .wants_vote = flag(object, "wants_vote", false),
-                       .client_address = text(object, "client_address")};
+    KnownMember member{.id = number_in(object, "member_id"),
+                       .name = string_in(object, "name"),
+                       .voter = string_in(object, "role") == "voter",
+                       .wants_vote = flag_in(object, "wants_vote"),
+                       .client_address = string_in(object, "client_address")};
     const auto lag = object.find("lag");
-    if (lag != object.end() && lag->is_number_unsigned()) member.lag = number(object, "lag");
-    const auto contact = parse_duration(text(object, "last_contact"));
+    if (lag != object.end() && lag->is_number_unsigned()) member.lag = number_in(object, "lag");
+    const auto contact = parse_duration(string_in(object, "last_contact"));
     if (contact) member.last_contact = *contact;
-    member.newest_level = number(object, "newest_level");
-    if (object.contains("compared")) member.compared = number(object, "compared");
-    member.is_connected = flag(object, "connected", true);
+    member.newest_level = number_in(object, "newest_level");
+    if (object.contains("compared")) member.compared = number_in(object, "compared");
+    member.is_connected = flag_in(object, "connected", true);
     if (const auto ids = object.find("unheard_by"); ids != object.end()) {
         for (const json& id : *ids) {
             if (id.is_number_unsigned()) member.unheard_by.push_back(id.get<std::uint64_t>());
@@ -163,7 +150,7 @@ KnownMember member_from(const json& object) {
 // The member's clock was read at some time between sending and receiving.
 void compare_clocks(const json& document, system_clock::time_point sent,
                     system_clock::time_point received, Asked& asked) {
-    const auto time = parse_rfc3339(text(document, "time"));
+    const auto time = parse_rfc3339(string_in(document, "time"));
     if (!time) return;
     const auto half = (received - sent) / 2;
     asked.clock_ahead = std::chrono::duration_cast<milliseconds>(*time - (sent + half));
@@ -177,13 +164,13 @@ bool is_misaddressed(const Failure& failure) {
 }
 
 bool is_list_of_another(const json& list, std::uint64_t member) {
-    if (const std::uint64_t owner = number(list, "member_id")) return owner != member;
+    if (const std::uint64_t owner = number_in(list, "member_id")) return owner != member;
     // An older program does not name itself. It shows its own last contact as 0, as it does that of
     // one whom it has just heard.
     bool has_other_owner = false;
     for (const auto& each : list.value("members", json::array())) {
         if (!each.is_object() || member_from(each).last_contact != milliseconds{0}) continue;
-        if (number(each, "member_id") == member) return false;
+        if (number_in(each, "member_id") == member) return false;
         has_other_owner = true;
     }
     return has_other_owner;
@@ -199,7 +186,7 @@ Asked ask_member(const Endpoint& endpoint, bool given, milliseconds patience, in
     const auto sent = system_clock::now();
     const auto status = get("/v1/status");
     const auto received = system_clock::now();
-    if (!status || !status->is_object() || number(*status, "member_id") == 0) {
+    if (!status || !status->is_object() || number_in(*status, "member_id") == 0) {
         asked.error = status ? "the server is not a Gavel member" : describe(status.error());
         asked.cause =
             status ? asked.error
@@ -238,7 +225,7 @@ Asked ask_member(const Endpoint& endpoint, bool given, milliseconds patience, in
         KnownMember& known = asked.members.emplace_back(member_from(member));
         // These programs tell and show it within a second. Until then the other may be draining.
         const bool is_due = std::min(asked.status.newest_level, known.newest_level) >= 5;
-        known.is_ready = flag(member, "ready", !is_due || known.id == asked.status.id);
+        known.is_ready = flag_in(member, "ready", !is_due || known.id == asked.status.id);
     }
     asked.has_pending = !members->value("pending", json::array()).empty();
     return asked;
@@ -279,25 +266,25 @@ void ask_who_is_apart(const Endpoint& endpoint, milliseconds patience, int inter
     const auto health = call_json(
         client, {.target = "/v1/health", .attempt_limit = patience, .patience = milliseconds{0}});
     if (!health || !health->is_object()) return;
-    if (health->contains("alive")) survey.alive_told = number(*health, "alive");
+    if (health->contains("alive")) survey.alive_told = number_in(*health, "alive");
     const auto& members = survey.best()->members;
     // Through a balancer it may be one of the two. That one knows only whom it does not hear.
-    const std::uint64_t teller = number(*health, "member_id");
+    const std::uint64_t teller = number_in(*health, "member_id");
     const auto is_heard = [&members](std::uint64_t id) {
         const auto member = std::ranges::find(members, id, &KnownMember::id);
         return member != members.end() && member->is_heard();
     };
     for (const auto& member : health->value("members", json::array())) {
         if (!member.is_object() || teller == survey.best()->status.id) continue;
-        const std::uint64_t id = number(member, "member_id");
-        if (!flag(member, "heard", true) && is_heard(id) && is_heard(teller))
+        const std::uint64_t id = number_in(member, "member_id");
+        if (!flag_in(member, "heard", true) && is_heard(id) && is_heard(teller))
             survey.apart.emplace(std::minmax(teller, id));
     }
     for (const auto& finding : health->value("findings", json::array())) {
-        if (!finding.is_object() || text(finding, "code") != "members-apart") continue;
+        if (!finding.is_object() || string_in(finding, "code") != "members-apart") continue;
         for (const KnownMember& one : members) {
             for (const KnownMember& other : members) {
-                if (text(finding, "who") == one.name + ", " + other.name)
+                if (string_in(finding, "who") == one.name + ", " + other.name)
                     survey.apart.emplace(std::minmax(one.id, other.id));
             }
         }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/access/proxies.h"
+#include "base/text_format.h"
 #include "base/utf8.h"
 #include "tls/token.h"
 
@@ -44,7 +45,7 @@ Setting access_file(std::string name, std::string help, std::string AccessConfig
 }
 
 std::optional<std::string> set_proxies(Options& options, const std::string& text) {
-    options.http.access.proxies = entries_of(text);
+    options.http.access.proxies = split_list(text);
     if (std::ranges::all_of(options.http.access.proxies, api::is_address_range))
         return std::nullopt;
     return "expected comma-separated IP addresses or ranges, such as 10.0.0.0/24";
@@ -81,7 +82,7 @@ std::vector<Setting> access_settings() {
         {"trusted-proxies", "ADDRESS,…",
          "IP addresses or ranges, such as 10.0.0.0/24, of proxies whose X-Forwarded-For header is "
          "trusted in audit records. Default: none.",
-         set_proxies, [](const Options& o) { return joined(o.http.access.proxies); }},
+         set_proxies, [](const Options& o) { return join_list(o.http.access.proxies, ","); }},
     };
 }
 

@@ -1,7 +1,8 @@
 #include "daemon/config/help_text.h"
 
-#include <algorithm>
 #include <sstream>
+
+#include "base/utf8.h"
 
 namespace gavel::daemon {
 namespace {
@@ -9,17 +10,10 @@ namespace {
 constexpr std::size_t text_column = 32;
 constexpr std::size_t help_width = 100;
 
-std::size_t columns_of(std::string_view text) {
-    const auto starts_character = [](char c) {
-        return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U;
-    };
-    return static_cast<std::size_t>(std::ranges::count_if(text, starts_character));
-}
-
 std::string render_row(const HelpRow& row) {
     const std::string term = "  " + row.term;
     std::string text = wrap_text(row.text, std::string(text_column, ' '), help_width);
-    const std::size_t columns = columns_of(term);
+    const std::size_t columns = count_characters(term);
     if (columns + 2 > text_column) return term + '\n' + text;
     return text.replace(0, columns, term);
 }

@@ -12,6 +12,7 @@
 #include <sstream>
 
 #include "base/command_line.h"
+#include "base/text_format.h"
 #include "daemon/config/option_paths.h"
 #include "daemon/config/settings.h"
 #include "daemon/config/tls_settings.h"
@@ -285,7 +286,7 @@ Result<void, ConfigError> check_together(const Options& options) {
             "set: a joining member gets both from the cluster"};
     }
     if (!options.join.empty() && options.initial_cluster &&
-        entries_of(*options.initial_cluster).size() == 1) {
+        split_list(*options.initial_cluster).size() == 1) {
         return ConfigError{
             "--join cannot be combined with an --initial-cluster of one member: after losing its "
             "data directory, that member would bootstrap a second cluster"};

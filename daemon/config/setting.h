@@ -3,8 +3,6 @@
 #include <functional>
 #include <optional>
 #include <string>
-#include <string_view>
-#include <vector>
 
 #include "daemon/config/options.h"
 
@@ -25,9 +23,5 @@ struct Setting {
     bool is_socket() const { return type == "PATH"; }
     bool is_path() const { return is_directory() || is_socket() || type == "FILE"; }
 };
-
-// These convert between a comma-separated value and its entries, without surrounding whitespace.
-std::vector<std::string> entries_of(std::string_view text);
-std::string joined(const std::vector<std::string>& names);
 
 }  // namespace gavel::daemon

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <type_traits>
 
 #include "api/durations.h"
 #include "api/names.h"
 #include "api/server/door.h"
+#include "base/text_format.h"
 #include "daemon/config/access_settings.h"
 #include "daemon/config/consul_settings.h"
 #include "daemon/config/tls_settings.h"
@@ -22,14 +22,6 @@ namespace {
 
 using Error = std::optional<std::string>;
 using std::chrono::milliseconds;
-
-template <class Number>
-std::optional<Number> number_from(std::string_view text) {
-    Number number{};
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-    return number;
-}
 
 struct Unit {
     std::string_view name;
@@ -46,7 +38,7 @@ std::optional<std::uint64_t> bytes_from(std::string_view text) {
         unit = each.bytes;
         break;
     }
-    const auto count = number_from<std::uint64_t>(text);
+    const auto count = parse_integer(text);
     if (!count || *count > (1ULL << 50) / unit) return std::nullopt;
     return *count * unit;
 }
@@ -83,7 +75,7 @@ Setting count(std::string name, std::string help, Get<Number> get, Number low, N
             .type = "N",
             .help = with_range(std::move(help), std::to_string(low), std::to_string(high)),
             .set = [get, low, high](Options& options, const std::string& text) -> Error {
-                const auto number = number_from<Number>(text);
+                const auto number = parse_integer<Number>(text);
                 if (!number || *number < low || *number > high) {
                     return "expected a number " +
                            between(std::to_string(low), std::to_string(high));
@@ -165,7 +157,7 @@ Error set_socket(Options& options, const std::string& text) {
 }
 
 Error set_initial_cluster(Options& options, const std::string& text) {
-    const std::string plain = joined(entries_of(text));
+    const std::string plain = join_list(split_list(text), ",");
     const auto members = parse_initial_cluster(plain);
     if (members.has_error()) return members.error().what;
     options.initial_cluster = plain;
@@ -177,7 +169,7 @@ Error set_join(Options& options, const std::string& text) {
         "expected up to 32 comma-separated URLs, either all http://HOST:PORT or all "
         "https://HOST:PORT";
     options.join.clear();
-    for (const std::string& entry : entries_of(text)) {
+    for (const std::string& entry : split_list(text)) {
         const auto url = parse_client_url(entry);
         if (!url || options.join.size() == statemachine::Limits{}.members) return form;
         if (!options.join.empty() && url->is_secure != options.joins_by_tls) return form;
@@ -191,12 +183,12 @@ std::string show_join(const Options& options) {
     std::vector<std::string> urls;
     for (const Address& each : options.join)
         urls.push_back(to_string(ClientUrl{each, options.joins_by_tls}));
-    return joined(urls);
+    return join_list(urls, ",");
 }
 
 Error set_peer_addresses(Options& options, const std::string& text) {
     options.peer_addresses.clear();
-    for (const std::string& entry : entries_of(text)) {
+    for (const std::string& entry : split_list(text)) {
         const auto one = parse_initial_cluster(entry);
         if (!one) return one.error().what;
         const auto& [id, name, at] = one->front();
@@ -218,7 +210,7 @@ std::string show_peer_addresses(const Options& options) {
     std::vector<std::string> entries;
     for (const auto& [name, at] : options.peer_addresses)
         entries.push_back(name + '=' + to_string(at));
-    return joined(entries);
+    return join_list(entries, ",");
 }
 
 Error set_join_as(Options& options, const std::string& text) {
@@ -247,7 +239,7 @@ Error set_cluster_name(Options& options, const std::string& text) {
 }
 
 Error set_alpha(Options& options, const std::string& text) {
-    const auto number = number_from<std::uint64_t>(text);
+    const auto number = parse_integer(text);
     if (!number || *number < 1 || *number > alpha_max) {
         return "expected a number from 1 to " + std::to_string(alpha_max);
     }
@@ -263,7 +255,7 @@ Error set_learner_mode(Options& options, const std::string& text) {
         return std::nullopt;
     }
     const auto size = text.starts_with(set)
-                          ? number_from<std::uint16_t>(std::string_view(text).substr(set.size()))
+                          ? parse_integer<std::uint16_t>(std::string_view(text).substr(set.size()))
                           : std::nullopt;
     if (!size || *size < 1 || *size > statemachine::Limits{}.voters) {
         return "expected leader, broadcast or set:K, with K from 1 to 7";
@@ -310,7 +302,7 @@ Error set_data_dir(Options& options, const std::string& text) {
 }
 
 Error set_hosts(Options& options, const std::string& text) {
-    const auto names = entries_of(text);
+    const auto names = split_list(text);
     for (const auto& name : names) {
         if (parse_address(name + ":1").has_error()) return "expected comma-separated host names";
     }
@@ -319,7 +311,7 @@ Error set_hosts(Options& options, const std::string& text) {
 }
 
 Error set_origins(Options& options, const std::string& text) {
-    const auto origins = entries_of(text);
+    const auto origins = split_list(text);
     if (!std::ranges::all_of(origins, api::is_origin)) {
         return "expected comma-separated origins such as https://ui.example or "
                "http://localhost:3000";
@@ -439,11 +431,11 @@ std::vector<Setting> network_settings() {
          "Additional host names accepted in the Host header on a loopback listener or the Unix "
          "socket. IP addresses, localhost and the names in --listen and --advertise are always "
          "accepted.",
-         set_hosts, [](const Options& o) { return joined(o.http.hosts); }},
+         set_hosts, [](const Options& o) { return join_list(o.http.hosts, ","); }},
         {"origins", "ORIGIN,…",
          "Origins of web sites that may call the API from a browser (CORS), such as "
          "https://ui.example. Default: none.",
-         set_origins, [](const Options& o) { return joined(o.http.origins); }},
+         set_origins, [](const Options& o) { return join_list(o.http.origins, ","); }},
     };
 }
 

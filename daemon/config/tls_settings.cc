@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/durations.h"
+#include "base/text_format.h"
 #include "base/utf8.h"
 #include "tls/pem.h"
 
@@ -70,7 +71,7 @@ std::string show_tls_client(const Options& options) {
 }
 
 ParseError set_peer_names(Options& options, const std::string& text) {
-    options.tls.peer_names = entries_of(text);
+    options.tls.peer_names = split_list(text);
     const auto& names = options.tls.peer_names;
     if (names.empty() || std::ranges::find(names, "") != names.end()) {
         return "expected comma-separated certificate names";
@@ -176,7 +177,7 @@ std::vector<Setting> tls_settings() {
         {"peer-names", "NAME,…",
          "Certificate names that are accepted as members. Set it if --peer-ca also signs other "
          "certificates. Default: any name.",
-         set_peer_names, [](const Options& o) { return joined(o.tls.peer_names); }},
+         set_peer_names, [](const Options& o) { return join_list(o.tls.peer_names, ","); }},
         {"peer-cert-grace", "DURATION",
          "Time for which a member's expired certificate is still accepted, up to 720h. Default: "
          "0s.",

@@ -1,7 +1,6 @@
-#include <array>
-#include <cstdio>
-#include <ctime>
+#include <chrono>
 
+#include "api/durations.h"
 #include "base/hex.h"
 #include "base/utf8.h"
 #include "daemon/logging/log.h"
@@ -13,15 +12,8 @@ constexpr std::size_t value_bytes_max = 1'024;  // A field that is longer is cut
 
 std::string timestamp(std::chrono::system_clock::time_point time) {
     using std::chrono::milliseconds;
-    const auto since = std::chrono::duration_cast<milliseconds>(time.time_since_epoch()).count();
-    const std::time_t seconds = static_cast<std::time_t>(since / 1000);
-    std::tm utc{};
-    gmtime_r(&seconds, &utc);
-    std::array<char, 80> text{};
-    std::snprintf(text.data(), text.size(), "%04d-%02d-%02dT%02d:%02d:%02d.%03dZ",
-                  utc.tm_year + 1900, utc.tm_mon + 1, utc.tm_mday, utc.tm_hour, utc.tm_min,
-                  utc.tm_sec, static_cast<int>(since % 1000));
-    return text.data();
+    return api::format_time(
+        std::chrono::duration_cast<milliseconds>(time.time_since_epoch()).count());
 }
 
 // `json`: the escapes of RFC 8259; otherwise \xNN, so that every byte can still be told.

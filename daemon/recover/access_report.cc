@@ -6,7 +6,7 @@
 
 #include "api/access/documents.h"
 #include "base/hex.h"
-#include "daemon/config/setting.h"
+#include "base/text_format.h"
 #include "daemon/logging/complaint.h"
 
 namespace gavel::daemon {
@@ -40,7 +40,7 @@ std::string access_report_text(const statemachine::AccessState& access_state) {
     auto tokens = tokens_by_identity(access_state);
     const auto listed = [](const char* what, const std::vector<std::string>& names) {
         return names.empty() ? std::string()
-                             : std::string(", ") + what + ' ' + one_line(joined(names));
+                             : std::string(", ") + what + ' ' + one_line(join_list(names, ","));
     };
     for (const auto& [name, identity] : access_state.identities) {
         text += "    - identity " + name + listed("policies", identity->policies) +

@@ -6,6 +6,7 @@
 
 #include "api/durations.h"
 #include "base/hex.h"
+#include "base/text_format.h"
 #include "daemon/logging/complaint.h"
 #include "daemon/recover/access_report.h"
 #include "daemon/recover/directory_consistency.h"
@@ -19,10 +20,6 @@ using paxos::Slot;
 using statemachine::Epoch;
 using statemachine::Member;
 using statemachine::Role;
-
-std::string counted(std::uint64_t count, const std::string& one) {
-    return std::to_string(count) + " " + one + (count == 1 ? "" : "s");
-}
 
 std::string slots(Slot first, Slot last) {
     if (first == last) return "slot " + std::to_string(first.number);
@@ -93,7 +90,7 @@ std::string log_text(const Witness& witness) {
                              : "nothing after the last committed slot") +
         line("log", "truncated up to slot " + std::to_string(durable.cut.number));
     if (!durable.faulty.empty()) {
-        text += line("corrupt", counted(durable.faulty.size(), "slot") +
+        text += line("corrupt", count_text(durable.faulty.size(), "slot") +
                                     " in the log, starting at slot " +
                                     std::to_string(durable.faulty.begin()->number) + "");
     }
@@ -123,7 +120,7 @@ std::string witness_text(const Witness& witness) {
     if (!witness.trouble.empty()) return text + line("unreadable", witness.trouble);
     const auto& identity = witness.identity;
     const std::string starts =
-        witness.has_log() ? ", started " + counted(witness.log.marks.boot, "time") : "";
+        witness.has_log() ? ", started " + count_text(witness.log.marks.boot, "time") : "";
     text += line("member", std::to_string(identity.member) + " (" + identity.name + ")" + starts);
     text += line("cluster", identity.cluster_id + ", alpha " + std::to_string(identity.alpha));
     return text + state_text(witness) + log_text(witness) + starts_text(witness);
@@ -305,13 +302,14 @@ statemachine::DurationMs longest_ttl(const statemachine::Machine& state) {
 }
 
 std::string keys_kept(const statemachine::Machine& state) {
-    return counted(state.key_count() - statemachine::left_behind(state).keys, "key");
+    return count_text(state.key_count() - statemachine::left_behind(state).keys, "key");
 }
 
 std::string sessions_left_behind(const statemachine::Machine& state) {
     const auto left = statemachine::left_behind(state);
-    return counted(left.sessions, "session") + ", " + counted(left.locks, "held lock") + ", " +
-           counted(left.places, "lock waiter") + ", " + counted(left.keys, "ephemeral key") +
+    return count_text(left.sessions, "session") + ", " + count_text(left.locks, "held lock") +
+           ", " + count_text(left.places, "lock waiter") + ", " +
+           count_text(left.keys, "ephemeral key") +
            ": all sessions expire, and all earlier fencing tokens become invalid";
 }
 
@@ -324,7 +322,8 @@ Balance balance_of(const Recovery& recovery) {
                    ", all known to be committed");
     if (carried.unsure > 0) {
         kept.push_back(
-            counted(carried.unsure, "command") + " in " + slots(carried.sure.next(), carried.last) +
+            count_text(carried.unsure, "command") + " in " +
+            slots(carried.sure.next(), carried.last) +
             ", accepted but not known to be committed: clients may have received a success "
             "response. A request that failed with outcome-unknown now takes effect");
     }
@@ -366,17 +365,17 @@ Balance balance_of(const Recovery& recovery) {
     }
     if (!carried.left.empty()) {
         lost.push_back(
-            counted(carried.left.size(), "command") + " in " +
+            count_text(carried.left.size(), "command") + " in " +
             slots(carried.left.front(), carried.left.back()) +
             ": the content of the preceding slot " + std::to_string(carried.last.next().number) +
             " is unknown. --fill-gaps executes them anyway, if fewer than alpha slots are missing");
     }
     if (carried.filled > 0) {
-        lost.push_back(counted(carried.filled, "slot") +
+        lost.push_back(count_text(carried.filled, "slot") +
                        " with unknown content before later commands: left empty");
     }
     if (!carried.damaged.empty()) {
-        lost.push_back(counted(carried.damaged.size(), "unreadable slot") +
+        lost.push_back(count_text(carried.damaged.size(), "unreadable slot") +
                        " in the logs, starting at slot " +
                        std::to_string(carried.damaged.begin()->number) +
                        ": the commands may have been committed. If you omit that directory, the "

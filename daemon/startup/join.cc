@@ -16,6 +16,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/descriptor.h"
 #include "base/hex.h"
 #include "core/membership/roster.h"
 #include "daemon/logging/complaint.h"
@@ -45,13 +46,10 @@ ConfigError failed(const fs::path& file, const std::string& to_what) {
 }
 
 Result<void, ConfigError> write_durably(const fs::path& file, const std::string& text) {
-    const int opened = ::open(file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-    if (opened < 0) return failed(file, "created");
-    const bool whole = ::write(opened, text.data(), text.size()) == std::ssize(text);
-    const bool durable = whole && ::fsync(opened) == 0;
-    const auto error = failed(file, "written");
-    ::close(opened);
-    if (!durable) return error;
+    const Descriptor opened(::open(file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+    if (opened.get() < 0) return failed(file, "created");
+    const bool whole = ::write(opened.get(), text.data(), text.size()) == std::ssize(text);
+    if (!whole || ::fsync(opened.get()) != 0) return failed(file, "written");
     return {};
 }
 

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/text_format.h"
 #include "daemon/logging/alarm_log.h"
 #include "daemon/logging/log.h"
 #include "daemon/tls/certificate_expiry.h"
@@ -55,8 +56,7 @@ std::vector<api::TlsStatus::Authority> authorities_of(const tls::Credentials& cr
 }
 
 Alarm plaintext_alarm(const std::string& option, const std::vector<std::string>& plain) {
-    std::string who;
-    for (const std::string& each : plain) who += (who.empty() ? "" : ", ") + each;
+    const std::string who = join_list(plain);
     if (who.empty()) return make_alarm(AlarmCode::plaintext_allowed, {{"option", option}});
     return make_alarm(AlarmCode::plaintext_in_use, {{"option", option}, {"sources", who}});
 }
