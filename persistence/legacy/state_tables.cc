@@ -9,6 +9,7 @@
 #include "base/invariant.h"
 #include "persistence/failure.h"
 #include "persistence/legacy/row_pipeline.h"
+#include "persistence/legacy/sliced_sync.h"
 #include "persistence/legacy/table_layout.h"
 #include "persistence/lmdb/owner.h"
 #include "persistence/lmdb/record.h"
@@ -131,6 +132,7 @@ void StateTables::commit(std::span<const Row> rows, const Globals& globals,
             if (!std::exchange(impl_->has_committed, false)) impl_->pass_a_commit();
             impl_->make_table_for(rows);
             Transaction transaction(impl_->environment, Transaction::Kind::write);
+            const std::uint64_t written_before = impl_->written_bytes;
             constexpr std::size_t rows_at_once = 512;
             for (std::size_t at = 0; at < rows.size(); at += rows_at_once) {
                 impl_->write(transaction,
@@ -139,6 +141,9 @@ void StateTables::commit(std::span<const Row> rows, const Globals& globals,
             }
             impl_->meta.put(transaction, globals_key, proto::encode(globals));
             raise_level(transaction, impl_->tables.meta, globals.level);
+            constexpr std::uint64_t large_bytes = 4U << 20U;
+            std::optional<SlicedSync> gently;
+            if (impl_->written_bytes - written_before >= large_bytes) gently.emplace();
             transaction.commit();
             impl_->has_committed = true;
         });
