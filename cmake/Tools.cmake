@@ -76,18 +76,6 @@ function(gavel_module name)
   add_library(gavel-${name} STATIC)
   gavel_sources(gavel-${name} ${sources})
   gavel_precompile(gavel-${name})
-  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND name MATCHES "^(api|core|daemon|paxos|persistence|proto|statemachine)$")
-    target_compile_options(gavel-${name} PRIVATE -fno-plt)
-    # A unity build exhausts g++'s default budget for inlining. Even string_view::substr() would
-    # then remain a call.
-    target_compile_options(gavel-${name} PRIVATE --param=inline-unit-growth=300)
-    # The program still runs on any x86-64. With generic tuning, g++ clears small objects with `rep
-    # stos`, which starts slowly. Many Intel servers cannot cache a jump that crosses a 32-byte
-    # boundary.
-    if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64 AND NOT CMAKE_CXX_FLAGS MATCHES "-m(arch|tune)=")
-      target_compile_options(gavel-${name} PRIVATE -mtune=skylake -Wa,-mbranches-within-32B-boundaries)
-    endif()
-  endif()
   target_link_libraries(gavel-${name} PUBLIC ${ARGN})
 endfunction()
 
