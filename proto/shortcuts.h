@@ -13,6 +13,9 @@
 // Declares the two implementations behind codec.h; this header is private to proto/. A shortcut
 // handles only the most common forms of puts and lock operations, and declines the rest. It avoids
 // the objects of the generated code, which cost five times as much, and gives the same result.
+//
+// Without the shortcuts, a put costs the members 10% more CPU time if the generated messages use an
+// arena, and 6% more if they are reused.
 namespace gavel::proto {
 
 std::optional<std::string> encode_by_shortcut(const statemachine::Entry& entry);
