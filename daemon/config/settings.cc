@@ -496,7 +496,7 @@ std::vector<Setting> replication_settings() {
         size(
             "peer-queue",
             "Maximum amount of bulk data queued for one member. Data beyond it is dropped and "
-            "requested again.",
+            "requested again. A member uses less if this exceeds 1/32 of its memory limit.",
             // What does not fit into an empty queue would be asked for again and again.
             [](Options& o) -> std::uint64_t& { return o.peer_queue_bytes; }, frame_payload_max,
             1ULL << 30),

@@ -1,4 +1,5 @@
 #include "daemon/node/peer_network.h"
+#include "daemon/peers/frame.h"
 
 #include <algorithm>
 #include <utility>
@@ -172,6 +173,11 @@ void PeerNetwork::send_condition(const core::Status& own) {
 }
 
 void PeerNetwork::begin_tick() {
+    // The queue of a stalled peer fills up, so it has to fit this member's memory. A queue that is
+    // smaller than a frame would never take the largest messages.
+    const std::uint64_t affordable = monitor_.policy().memory().for_open_values();
+    peers_.set_bulk_budget(std::min(options_.peer_queue_bytes,
+                                    std::max<std::uint64_t>(affordable, frame_payload_max)));
     priority_.tick();
     admission_.expire_handshakes();
 }

@@ -51,6 +51,7 @@ public:
     bool send(Urgency urgency, std::string_view message, std::optional<PayloadId> payload,
               bool is_awaited);
     void await_all() { scheduler_.await_all(); }
+    void set_bulk_budget(std::size_t bytes) { scheduler_.set_bulk_budget(bytes); }
     // Gives the time until which it holds messages back; the end of time if it holds none.
     Time flush(Time now);
 

@@ -42,6 +42,8 @@ public:
     // Nothing that is pushed later overtakes what waits now. Only while is_short().
     void keep_places();
     void clear();
+    // Messages that are already queued stay.
+    void set_bulk_budget(std::size_t bytes) { bulk_.budget = bytes; }
 
     bool empty() const { return urgent_.pieces.empty() && bulk_.pieces.empty(); }
     std::size_t bytes() const { return urgent_.bytes + bulk_.bytes; }

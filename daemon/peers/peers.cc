@@ -42,6 +42,9 @@ public:
     void await_all() {
         for (const auto& [member, peer] : dialled_) peer->await_all();
     }
+    void set_bulk_budget(std::size_t bytes) {
+        for (const auto& [member, peer] : dialled_) peer->set_bulk_budget(bytes);
+    }
     void on_leader(paxos::Ballot ballot) { leading_ = ballot; }
     bool connected(paxos::MemberId member) const;
     bool has_dialled(paxos::MemberId member) const { return accepted_.contains(member); }
@@ -375,6 +378,7 @@ bool Peers::send(paxos::MemberId to, const proto::PeerMessage& message, bool is_
 }
 void Peers::flush() { impl_->flush(); }
 void Peers::await_all() { impl_->await_all(); }
+void Peers::set_bulk_budget(std::size_t bytes) { impl_->set_bulk_budget(bytes); }
 void Peers::on_leader(paxos::Ballot ballot) { impl_->on_leader(ballot); }
 bool Peers::connected(paxos::MemberId member) const { return impl_->connected(member); }
 bool Peers::has_dialled(paxos::MemberId member) const { return impl_->has_dialled(member); }

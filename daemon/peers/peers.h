@@ -68,6 +68,8 @@ public:
     void flush();
     // All that is queued counts as awaited. For the flush before long work, which holds up timers.
     void await_all();
+    // Changes how much bulk data may be queued for each of the present members.
+    void set_bulk_budget(std::size_t bytes);
     // What is forwarded from here on is for the leader of that ballot.
     void on_leader(paxos::Ballot ballot);
 

@@ -36,6 +36,7 @@ public:
         : queue_(budget), interval_(interval) {}
 
     const OutQueue& queue() const { return queue_; }
+    void set_bulk_budget(std::size_t bytes) { queue_.set_bulk_budget(bytes); }
     // A payload is in flight from push() until the peer's response can have arrived.
     bool is_in_flight(const PayloadId& payload) const { return queued_at_.contains(payload); }
     // Returns false if the queue is full. The payload must not be in flight.

@@ -163,6 +163,20 @@ def test_concurrent_transactions_do_not_outrun_the_removal_of_key_history(run: R
         assert 16 * MIB < leader.metric('gavel_version_bytes') < 64 * MIB
 
 
+def test_the_queue_for_a_stalled_follower_fits_the_memory_of_the_leader(run: Run) -> None:
+    with in_cgroups(run, 256 * MIB, '--peer-queue=1GiB') as (cluster, _):
+        leader = cluster.leader()
+        follower = next(member for member in cluster.members if member is not leader)
+        assert follower.process
+        follower.process.send_signal(signal.SIGSTOP)
+        try:
+            for number in range(24):
+                assert cluster.put(f'key/{number % 4}', MIB, leader).ok
+            assert leader.metric('gavel_peer_messages_dropped_total') > 0
+        finally:
+            follower.process.send_signal(signal.SIGCONT)
+
+
 def test_plain_idempotency_keys_leave_memory_for_locks_and_other_writes(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         member = cluster.members[0]
