@@ -48,9 +48,10 @@ void compare_readers(std::string_view text) {
     demand(!shown.is_discarded(), "the command line reads what a member takes");
     demand(cli::parse_json(cli::write_json(shown)) == shown, "what is shown is what was read");
     const std::string event = R"({"key":"\"value\":","value":)" + std::string(text) + R"(,"z":[]})";
-    demand(cli::parse_json(cli::write_json(cli::parse_json_keeping(event, "value"))).at("value") ==
-               shown,
-           "a value that is kept as its text is that value");
+    demand(
+        cli::parse_json(cli::write_json(cli::parse_json_preserving(event, "value"))).at("value") ==
+            shown,
+        "a value that is kept as its text is that value");
     if (api::numbers_are_readable(text)) demand(json::accept(text), "the library reads our JSON");
 }
 
