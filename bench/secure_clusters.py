@@ -151,7 +151,7 @@ class SecureEtcd(AccessCluster):
             self.call(0, 'POST', '/v3/auth/user/grant', {'user': name, 'role': name})
         first, end = (base64.b64encode(each).decode() for each in (b'bench', b'benci'))
         self.call(0, 'POST', '/v3/auth/role/grant',
-                 {'name': 'load', 'perm': {'permType': 'READWRITE', 'key': first, 'range_end': end}})
+                  {'name': 'load', 'perm': {'permType': 'READWRITE', 'key': first, 'range_end': end}})
         self.call(0, 'POST', '/v3/auth/enable', {})
         output = self.call(0, 'POST', '/v3/auth/authenticate', {'name': 'load', 'password': password})
         return str(output['token'])

@@ -71,7 +71,8 @@ std::vector<SchemaNode::To> SchemaNode::in_place() const {
 }
 
 std::size_t SchemaNode::bytes() const {
-    return sizeof(SchemaNode) + HeapSize::of_all(listed, of_number, of_text, of_array, of_object, others);
+    return sizeof(SchemaNode) +
+           HeapSize::of_all(listed, of_number, of_text, of_array, of_object, others);
 }
 
 }  // namespace gavel::api

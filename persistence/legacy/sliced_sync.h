@@ -7,8 +7,8 @@ namespace gavel::persistence {
 // the file in slices, so that log syncs can run in between.
 //
 // LMDB writes and syncs in one call and has no hook between the two. The program therefore defines
-// fdatasync itself, and forwards each call to the C library. Only LMDB states need this. Without it,
-// the p99 latency of their puts is five times as high.
+// fdatasync itself, and forwards each call to the C library. Only LMDB states need this. Without
+// it, the p99 latency of their puts is five times as high.
 class SlicedSync {
 public:
     SlicedSync();

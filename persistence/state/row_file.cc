@@ -14,8 +14,8 @@
 
 #include "base/hash.h"
 #include "base/prefetch.h"
-#include "persistence/failure.h"
 #include "persistence/descriptor.h"
+#include "persistence/failure.h"
 #include "proto/codec.h"
 
 namespace gavel::persistence {

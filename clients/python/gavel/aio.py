@@ -17,7 +17,7 @@ T = TypeVar('T')
 
 
 async def _in_thread(work: Callable[[], T], stop: Stop | None = None,
-                 undo: Callable[[T], object] | None = None) -> T:
+                     undo: Callable[[T], object] | None = None) -> T:
     """Runs `work` on a new thread, because waiters would fill a pool and its threads delay the exit.
 
     A cancellation sets `stop`, waits for the work to finish, and undoes its result."""

@@ -15,7 +15,8 @@ OPEN = {'/', '/v1/acl/', '/v1/snapshot', '/v1/catalog/datacenters'}
 
 
 def test_no_route_reveals_or_changes_anything_without_a_permission(run: Run) -> None:
-    routes = re.findall(r'make_route\((?:Method::)?(\w+), "([^"]+)"', (ROOT / 'api/consul/routes.cc').read_text())
+    table = (ROOT / 'api/consul/routes.cc').read_text()
+    routes = re.findall(r'make_route\((?:Method::)?(\w+), "([^"]+)"', table)
     assert len(routes) > 30
     with ConsulCluster(run) as cluster:
         cluster.deny_by_default()
