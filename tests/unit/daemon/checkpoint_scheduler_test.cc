@@ -63,6 +63,24 @@ TEST(CheckpointScheduler, CommitsFewCommandsThatChangeMuchAtOnce) {
     EXPECT_TRUE(scheduler.is_commit_due({.to = 1, .weight = CheckpointScheduler::weight_max}, {}));
 }
 
+TEST(CheckpointScheduler, CollectsFewerRowsOfCommandsThatChangeManyEach) {
+    CheckpointScheduler scheduler(1, {});
+
+    EXPECT_TRUE(scheduler.is_commit_due({.to = 200, .rows = 70'000}, {}));
+    EXPECT_FALSE(scheduler.is_commit_due({.to = 20'000, .rows = 70'000}, {}));
+}
+
+TEST(CheckpointScheduler, CollectsLessOfLargeValuesAndEachMemberAnotherAmount) {
+    const auto is_commit_due = [](std::uint16_t member, std::uint64_t commands, std::uint64_t mib) {
+        return CheckpointScheduler(member, {})
+            .is_commit_due({.to = commands, .weight = mib << 20U}, {});
+    };
+
+    EXPECT_TRUE(is_commit_due(1, 7, 7));
+    EXPECT_FALSE(is_commit_due(2, 7, 7));
+    EXPECT_FALSE(is_commit_due(1, 20'000, 40));
+}
+
 TEST(CheckpointScheduler, LetsTheWriterRestOnlyWhileCommandsArrive) {
     const CheckpointScheduler::Time start{};
     CheckpointScheduler scheduler(1, start);
