@@ -1,38 +1,65 @@
-"""Controls a driver: a program that calls a client library on command. Each language has one in drivers/.
+"""Controls a driver: a program that calls a client library on command. Each client has one in drivers/.
 
 A driver reads orders from its standard input and writes events, one JSON object per line. An event has the
 `id` of the order that caused it. Orders with different ids run concurrently. Times are in seconds, and values
-are in base64. An `error` is "lost", "timeout", "cancelled", "conflict", "unavailable", "own", or else the
-cluster's error code.
+are in base64. An `entry` is {key, value, content_type, revision}.
+
+An `error` is "lost", "timeout", "cancelled", "conflict", "unavailable", "own", or else the error's code. It
+comes with `message`, and with `code`, which is the library's own. A driver whose client cannot be constructed
+responds to every order with that error. The library's warnings go to standard error. GAVEL_TEST_AUTHOR and
+GAVEL_TEST_SESSION_NAME set the client's default author and session name.
 
 order `do`                                              events `event`
 hold: names, ttl?, timeout?, shared?, limit?,           held: token, session. lost, as soon as the library
-  hold_at_most?, on_lost?, session?, lead? (a text),      reports it. ended: error?, message?
+  hold_at_most?, on_lost?, session?, lead? (a text),      reports it. ended: error?
   lock_delay?
   The block stays open for these, even after a loss:
   check, confirm, guarded (puts the key `guarded`)      done: error?
   leave, fail (with an error of its own)                ended
-cancel: the hold or watch of that id                    ended
-session: ttl. A hold names it by this id                done: session
+cancel: the hold, watch, cache, registration or         ended: error "cancelled", but none for a cache or a
+  observer of that id                                     registration
+session: ttl, name?. A hold names it by this id         done: session. Later: lost
 churn: name, ttl. Takes and releases it forever         believes: token, at (seconds since 1970, read before
                                                           a check that passed); three in each hold
-sleep: seconds, by which the injected clock jumps       done
-block: seconds for which the main loop is blocked       done
-get: key                                                done: entry? {key, value, content_type, revision}
+inspect: name                                           done: holders [{session, name, token, mode}], waiters
+                                                          [{session, name, mode}], holder_count, queue_length
+proclaim: hold (the id of a hold with `lead`),          done: error?
+  value (a text)
+leader: name                                            done: entry?
+observe: name                                           leader: entry?. ended: error
+register: key, value, ttl                               registered: registered, at first true. ended: error?
+update: registration (its id), value                    done: error?
+get: key                                                done: entry?
 put: key, value, content_type?, if_revision?, session?  done: revision or error
 delete: key, if_revision?                               done: existed or error
-entries: prefix                                         done: entries
 swap: key, old, new. A transaction: if the value is     done: succeeded, entry (of a get in either branch,
   old, put new                                            after the put)
+  put, delete and swap also take author? and reason?
+entries: prefix                                         done: entries
+history: key, limit?                                    done: changes [{revision, value?, author, reason}]
 watch: prefix, since?                                   reset: reason. revision: number, position?, changes
-                                                          [{key, value?}]
+                                                          [{key, value?}]. contact: connected
+cache: prefix, file?, timeout?, quiet?                  opened: state, revision. state: state. change (unless
+                                                          quiet): revision, changes [{key, value?}].
+                                                          ended: error?, also if it failed to open
+read: cache (its id), digest?                           done: at, state, error_code?, revision, and entries
+  The driver reads the time (seconds since 1970),         (sorted), or with digest: count and digest, the hex
+  then the state, and then one snapshot.                  SHA-256 of the sorted lines "KEY REVISION VALUE\\n"
+await: cache, revision, timeout                         done: error?
+sleep: seconds, by which the injected clock jumps       done
+block: seconds for which the main loop is blocked       done
+spawn: argv. Starts a child and does not wait for it    done: pid
+
+GAVEL_CLIENTS selects the clients, for example GAVEL_CLIENTS=python,go.
 """
+import base64
 import contextlib
 import functools
 import json
 import os
 import subprocess
 import sys
+import tempfile
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -40,13 +67,14 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-from support.asking import await_that
+from support.access import AccessCluster
+from support.asking import ask, await_that
 from support.checkout import ROOT
 from support.cluster import Cluster
 from support.proxy import FaultPlan, Proxy
 from support.run import Run
 
-LANGUAGES = os.environ.get('GAVEL_CLIENTS', 'python,javascript,go').split(',')
+LANGUAGES = os.environ.get('GAVEL_CLIENTS', 'python,asyncio,javascript,go').split(',')
 DRIVERS = Path(__file__).with_name('drivers')
 PYTHON = {'PYTHONPATH': str(ROOT / 'clients/python'), 'PYTHONDONTWRITEBYTECODE': '1'}
 GO = {'GOFLAGS': '-buildvcs=false', 'GOPROXY': 'off', 'GOCACHE': str(ROOT / 'build/go/cache'),
@@ -54,10 +82,15 @@ GO = {'GOFLAGS': '-buildvcs=false', 'GOPROXY': 'off', 'GOCACHE': str(ROOT / 'bui
 _building = threading.Lock()
 
 
+def b64(value: bytes) -> str:
+    return base64.b64encode(value).decode()
+
+
 @functools.cache
 def command_of(language: str) -> list[str]:
     if language != 'go':
         return {'python': [sys.executable, str(DRIVERS / 'in_python.py')],
+                'asyncio': [sys.executable, str(DRIVERS / 'in_asyncio.py')],
                 'javascript': ['node', str(DRIVERS / 'in_javascript.mjs')]}[language]
     program = str(ROOT / 'build/go/driver')
     with _building:
@@ -66,13 +99,24 @@ def command_of(language: str) -> list[str]:
     return [program]
 
 
+def endpoints_of(cluster: Cluster) -> str:
+    return ','.join(f'{"https" if each.context else "http"}://127.0.0.1:{each.port}'
+                    for each in cluster.members)
+
+
 class Driver:
+    """Runs one driver. It connects through proxies that inject `faults`, unless the members use TLS or
+    `environment` sets GAVEL_ENDPOINTS.
+    """
+
     def __init__(self, cluster: Cluster, language: str, environment: dict[str, str] | None = None) -> None:
-        self.faults = FaultPlan()
+        self.language, self.faults = language, FaultPlan()
         self.proxies = [Proxy(member.port, faults=self.faults) for member in cluster.members]
-        endpoints = ','.join(f'http://127.0.0.1:{proxy.port}' for proxy in self.proxies)
+        endpoints = (endpoints_of(cluster) if any(member.context for member in cluster.members)
+                     else ','.join(f'http://127.0.0.1:{proxy.port}' for proxy in self.proxies))
+        self._log = tempfile.NamedTemporaryFile('ab', prefix='gavel-driver-')
         self.process = subprocess.Popen(
-            command_of(language), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
+            command_of(language), stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self._log, text=True,
             env={**os.environ, **PYTHON, 'GAVEL_ENDPOINTS': endpoints, **(environment or {})})
         # These events have not been taken yet. `heard` is the time at which each arrived.
         self.events: list[dict[str, Any]] = []
@@ -86,6 +130,13 @@ class Driver:
         self.process.wait()
         for proxy in self.proxies:
             proxy.close()
+        if log := self.log():
+            print(f'---- the {self.language} driver\n{log[-2500:]}')
+        self._log.close()
+
+    def log(self) -> str:
+        """Returns what the driver has written to its standard error."""
+        return Path(self._log.name).read_text(errors='replace')
 
     def _listen(self) -> None:
         assert self.process.stdout
@@ -118,7 +169,7 @@ class Driver:
         return self.take('held', id)
 
     def end(self, do: str = 'leave', id: str = 'a') -> object:
-        """Ends a hold or a watch, and returns its error."""
+        """Ends a lasting order, such as a hold or a watch, and returns its error."""
         self.send(do, id)
         return self.take('ended', id).get('error')
 
@@ -133,8 +184,13 @@ class Setup:
         return self._stack.enter_context(Driver(self.cluster, self.language, environment))
 
     def ask(self, method: str, target: str, body: bytes = b'') -> Any:
-        """Sends a request to the last member, which no test stops."""
-        answer = self.cluster.members[-1].ask(method, target, body)
+        """Sends a request to the last member, which no test stops. With access control, it acts as root."""
+        member = self.cluster.members[-1]
+        if isinstance(self.cluster, AccessCluster):
+            answer = ask(connection := self.cluster.root.at(member).connect(), method, target, body)
+            connection.close()
+        else:
+            answer = member.ask(method, target, body)
         assert answer.ok, answer
         return answer.json() if answer.body else None
 
@@ -149,25 +205,73 @@ class Setup:
         return list(self.ask('GET', '/v1/sessions')['sessions'])
 
 
+class SharedSetup(Setup):
+    """The languages share the cluster, so each uses only keys and locks under its own `prefix`."""
+
+    def __init__(self, cluster: Cluster, language: str, stack: contextlib.ExitStack,
+                 barrier: threading.Barrier) -> None:
+        super().__init__(cluster, language, stack)
+        self.prefix, self._barrier = f'{language}/', barrier
+
+    def together(self, action: Callable[[], object]) -> None:
+        """Waits until every language has made this call, and then runs the action once for all of them."""
+        if self._barrier.wait() == 0:
+            action()
+        self._barrier.wait()
+
+
 @contextlib.contextmanager
-def setup_for(run: Run, language: str, level: int | None = None) -> Iterator[Setup]:
-    """With `level`, the members run the binary of that format level."""
-    with Cluster(run, level=level) as cluster, contextlib.ExitStack() as stack:
-        cluster.start()
-        yield Setup(cluster, language, stack)
+def setup_for(run: Run, language: str, level: int | None = None,
+              cluster: Callable[..., Cluster] = Cluster,
+              start: Callable[[Any], object] = lambda cluster: cluster.start()) -> Iterator[Setup]:
+    """With `level`, the members run the binary of that format level.
+
+    `cluster` creates the cluster from the run, and `start` configures and starts it. For example, pass
+    AccessCluster and AccessCluster.deny_by_default, or TlsCluster and a function that secures and starts it.
+    """
+    with (cluster(run, level=level) if level else cluster(run)) as created, contextlib.ExitStack() as stack:
+        start(created)
+        yield Setup(created, language, stack)
 
 
-def in_each_language(test: Callable[[Setup], None], level: int | None = None) -> Callable[[Run], None]:
-    """Runs the test for all languages in parallel, because these tests mostly wait."""
-    def one(run: Run, language: str) -> None:
-        try:
-            with setup_for(run, language, level) as setup:
-                test(setup)
-        except Exception as error:
-            error.add_note(f'in {language}')
-            raise
+def for_each_language(action: Callable[[str], None]) -> None:
+    """Runs the action for all languages in parallel, because these tests mostly wait."""
+    with ThreadPoolExecutor(len(LANGUAGES)) as pool:
+        futures = {language: pool.submit(action, language) for language in LANGUAGES}
+    # A broken barrier only means that another language has failed.
+    failures = [(language, error) for language, future in futures.items()
+                if (error := future.exception()) and not isinstance(error, threading.BrokenBarrierError)]
+    if failures:
+        language, first = failures[0]
+        first.add_note(f'in {language}')
+        for language, error in failures[1:]:
+            first.add_note(f'and in {language}: {error!r:.500}')
+        raise first
 
+
+def in_each_language(test: Callable[[Setup], None], level: int | None = None,
+                     **options: Any) -> Callable[[Run], None]:
+    """Runs the test for each language with a cluster of its own. The options are those of setup_for()."""
     def in_all(run: Run) -> None:
-        with ThreadPoolExecutor() as pool:
-            list(pool.map(functools.partial(one, run), LANGUAGES))
+        def one(language: str) -> None:
+            with setup_for(run, language, level, **options) as setup:
+                test(setup)
+        for_each_language(one)
+    return in_all
+
+
+def in_one_cluster(test: Callable[[SharedSetup], None], level: int | None = None,
+                   **options: Any) -> Callable[[Run], None]:
+    """Runs the test for each language, all in the same cluster. The options are those of setup_for()."""
+    def in_all(run: Run) -> None:
+        barrier = threading.Barrier(len(LANGUAGES))
+        with setup_for(run, '', level, **options) as shared:
+            def one(language: str) -> None:
+                with contextlib.ExitStack() as stack:
+                    try:
+                        test(SharedSetup(shared.cluster, language, stack, barrier))
+                    except BaseException:
+                        barrier.abort()
+                        raise
+            for_each_language(one)
     return in_all
