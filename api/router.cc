@@ -33,10 +33,11 @@ constexpr std::string_view explain[] = {"consistency", "min_revision", "token", 
 constexpr std::string_view key_read[] = {"consistency", "min_revision", "meta", "wait", "revision"};
 constexpr std::string_view key_put[] = {"session"};
 constexpr std::string_view key_remove[] = {"recursive"};
-constexpr std::string_view watches[] = {"prefix",   "key",  "locks",  "members",      "since",
-                                        "snapshot", "wait", "values", "last_event_id"};
-constexpr std::string_view streams[] = {"prefix", "key",      "locks",        "members",
-                                        "since",  "snapshot", "last_event_id"};
+constexpr std::string_view watches[] = {"prefix",        "key",         "locks",    "members",
+                                        "since",         "snapshot",    "wait",     "values",
+                                        "last_event_id", "consistency", "heartbeat"};
+constexpr std::string_view streams[] = {"prefix", "key",      "locks",         "members",
+                                        "since",  "snapshot", "last_event_id", "heartbeat"};
 constexpr std::string_view encoded[] = {"values"};
 constexpr std::string_view watches_many[] = {"prefix", "key", "locks"};
 constexpr std::string_view pulses[] = {"prefix", "key", "locks", "lock", "session", "members"};

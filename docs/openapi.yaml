@@ -191,7 +191,7 @@ paths:
                   expires_in: {$ref: '#/components/schemas/Duration'}
                   leader_start: {$ref: '#/components/schemas/LeaderStart'}
                   held:
-                    description: The first 1,024 locks that the session holds.
+                    description: The locks that the session holds. Version 0.2.0 lists only the first 1,024.
                     type: array
                     items:
                       type: object
@@ -1274,8 +1274,15 @@ paths:
           in: query
           description: Return one JSON document as soon as there are events, or after this time (at most 10m).
           schema: {$ref: '#/components/schemas/Duration'}
+        - name: consistency
+          in: query
+          description: >-
+            Requires `wait`. With `linearizable`, a response without `more` covers every write that was completed
+            before the request, and a member without a quorum returns an error. The default is `stale`.
+          schema: {type: string, enum: [linearizable, stale]}
         - $ref: '#/components/parameters/Values'
         - $ref: '#/components/parameters/LastEventId'
+        - $ref: '#/components/parameters/Heartbeat'
       responses:
         '200':
           description: The stream, or the events after `since`.
@@ -1299,6 +1306,9 @@ paths:
                   position:
                     description: The revision and the id of the cluster's history. Pass it as `since` in the next request.
                     allOf: [{$ref: '#/components/schemas/Position'}]
+                  more:
+                    description: Present if the response is full, and the member has changes after `position`.
+                    type: boolean
             text/event-stream:
               schema:
                 description: Each event is a StreamEvent.
@@ -1330,6 +1340,7 @@ paths:
         - $ref: '#/components/parameters/Since'
         - $ref: '#/components/parameters/Snapshot'
         - $ref: '#/components/parameters/LastEventId'
+        - $ref: '#/components/parameters/Heartbeat'
       responses:
         '200':
           description: The stream.
@@ -2940,6 +2951,11 @@ components:
       allowEmptyValue: true
       schema: {type: boolean, default: false}
     # The header field is no parameter of its own: generators would give both the same name.
+    Heartbeat:
+      name: heartbeat
+      in: query
+      description: Send a bookmark on the stream this often instead of every 15s. The minimum is 1s.
+      schema: {$ref: '#/components/schemas/Duration'}
     LastEventId:
       name: last_event_id
       in: query

@@ -275,8 +275,9 @@ struct Holds {
 
 // None: this member does not know the session yet, or the caller may not see all of it.
 std::optional<Holds> holds_of(const Machine& state, const Call& call, SessionId id) {
-    constexpr std::size_t shown_max = 1'024;
-    const SessionView view = view_for(*rights_in(state, call.auth), state, id, shown_max);
+    // The list is never cut, because clients rely on it to detect a forced release.
+    const SessionView view =
+        view_for(*rights_in(state, call.auth), state, id, state.limits().locks_per_session);
     if (view.session == nullptr || view.is_partial) return std::nullopt;
     Holds holds{.count = view.held_count, .revision = view.revision};
     for (const std::string& lock : view.held) holds.first.push_back(state.holder(lock, id));

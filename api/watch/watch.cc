@@ -44,6 +44,8 @@ struct WatchRequest {
     WatchHub::Attention attention{};
     std::shared_ptr<void> place{};  // Of a stream, among the bounded number of them.
     bool begins_anew{};             // It resumed too late, and is to get the snapshot after all.
+    bool is_linearizable{};         // A poll that must see every write completed before it.
+    std::optional<milliseconds> heartbeat{};
 
     Revision revision() const { return since ? since->revision : 0; }
 };
@@ -73,6 +75,22 @@ Start start_at(const Machine& state, const WatchRequest& asked, core::HistoryId 
         start.there = asked.snapshot->read(state, {});
     }
     return start;
+}
+
+// These two parameters let a client detect a member that is frozen or cut off.
+std::optional<Problem> parse_liveness(const Call& call, WatchRequest& asked) {
+    if (call.parameters.find("consistency") != nullptr) {
+        if (!asked.wait) return bad_parameter("consistency", "requires the wait parameter");
+        const auto options = read_options(call);
+        if (!options) return options.error();
+        asked.is_linearizable = !options->stale;
+    }
+    const auto heartbeat = call.parameters.duration("heartbeat", call.services.options.wait_max);
+    if (!heartbeat) return heartbeat.error();
+    if (*heartbeat && (asked.wait || **heartbeat < std::chrono::seconds(1)))
+        return bad_parameter("heartbeat", "applies only to streams, and must be at least 1s");
+    asked.heartbeat = *heartbeat;
+    return std::nullopt;
 }
 
 Result<WatchRequest, Problem> parse_watch(const Call& call) {
@@ -116,6 +134,7 @@ Result<WatchRequest, Problem> parse_watch(const Call& call) {
                              "applies only to streams and cannot be combined with since or wait");
     }
     asked.wants_snapshot = *snapshot;
+    if (auto problem = parse_liveness(call, asked)) return *std::move(problem);
     return asked;
 }
 
@@ -196,7 +215,7 @@ private:
 
 // Whole revisions, so that `since` is a place to go on from; the rest is had by asking again.
 Response poll_response(const std::vector<const Event*>& events, Position position,
-                       Values values = Values::with) {
+                       Values values = Values::with, bool is_behind = false) {
     JsonWriter json;
     json.open('{').key("events").open('[');
     std::size_t count = 0;
@@ -208,6 +227,7 @@ Response poll_response(const std::vector<const Event*>& events, Position positio
     }
     if (count < events.size()) position.revision = events[count - 1]->revision;
     json.close(']').number("since", position.revision).text("position", to_string(position));
+    if (is_behind || count < events.size()) json.flag("more", true);
     auto response = json_response(200, json.close('}').take());
     response.applied = position.revision;
     return response;
@@ -304,7 +324,9 @@ void search_for_poll(const CallPtr& call, const WatchRequest& asked, const Start
         return answer_in_turn(
             call, bytes_of(events),
             [events, position, values = values_for(call->parameters),
-             owners = start.piece.changes] { return poll_response(events, position, values); });
+             is_behind = position.revision < start.applied, owners = start.piece.changes] {
+                return poll_response(events, position, values, is_behind);
+            });
     }
     if (call->is_gone()) return;
     if (!start.piece.is_last) {
@@ -372,7 +394,8 @@ void start_stream(const CallPtr& call, const WatchRequest& asked, const Start& s
         .attention = asked.attention,
         .revision = revision,
         .first = std::move(first),
-        .is_far_behind = start.floor > 0 && revision < std::midpoint(start.floor, start.applied)};
+        .is_far_behind = start.floor > 0 && revision < std::midpoint(start.floor, start.applied),
+        .heartbeat = asked.heartbeat};
     if (start.there) return begin_stream(std::move(stream), asked.snapshot, *start.there);
     begin_stream(std::move(stream), start.piece);
 }
@@ -380,7 +403,8 @@ void start_stream(const CallPtr& call, const WatchRequest& asked, const Start& s
 // Most likely this member has not come as far as `since` in time.
 void not_there_yet(const CallPtr& call, const WatchRequest& asked, core::Failure failure) {
     if (asked.resumed && !asked.wait) return come_again(call);
-    if (!asked.wait || !asked.since || failure.kind != core::Failure::Kind::timed_out) {
+    if (!asked.wait || !asked.since || asked.is_linearizable ||
+        failure.kind != core::Failure::Kind::timed_out) {
         return respond_to_failure(call, failure);
     }
     answer_nothing_yet(call, *asked.since);
@@ -392,10 +416,12 @@ void ask_now(const CallPtr& call, const WatchRequest& asked) {
     const bool counts = asked.since && !asked.since->contradicts(gateway.history_id());
     const core::ReadOptions options{
         // What is there is to be what is there now; who resumes has seen it.
-        .stale = asked.snapshot == nullptr || (counts && !asked.begins_anew),
+        .stale =
+            !asked.is_linearizable && (asked.snapshot == nullptr || (counts && !asked.begins_anew)),
         // A poll may wait for minutes. It does so in the hub, where it leaves with its client.
         .min_revision = counts && !asked.wait ? asked.revision() : 0,
-        .timeout = asked.wait ? left_until(asked.wait_end) : call->services.options.request_timeout,
+        .timeout = asked.wait && !asked.is_linearizable ? left_until(asked.wait_end)
+                                                        : call->services.options.request_timeout,
         .watches = true};
     query(
         call, options,

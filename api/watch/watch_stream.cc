@@ -1,5 +1,6 @@
 #include "api/watch/watch_stream.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "api/access/authorisation.h"
@@ -77,7 +78,8 @@ void Stream::on_aged() {
 
 void Stream::on_tick(std::chrono::steady_clock::time_point now) {
     if (gone_ || !has_caught_up()) return;
-    if (now - last_bookmark_ < call_->services.options.bookmark_interval) return;
+    const auto usual = call_->services.options.bookmark_interval;
+    if (now - last_bookmark_ < std::min(usual, heartbeat_.value_or(usual))) return;
     note_bookmark(now);
     bookmark();
 }

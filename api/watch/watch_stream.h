@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -20,6 +21,8 @@ struct NewStream {
     statemachine::Revision revision{};  // All that comes is above it, or is what is there.
     std::string first{};                // Is sent before all else.
     bool is_far_behind{};               // Its position may soon be forgotten.
+    // The client may ask for more frequent bookmarks than the default.
+    std::optional<std::chrono::milliseconds> heartbeat{};
 };
 
 Response stream_head();
@@ -34,7 +37,8 @@ public:
     explicit Stream(NewStream& given)
         : call_(std::move(given.call)),
           filter_(std::move(given.filter)),
-          place_(std::move(given.place)) {}
+          place_(std::move(given.place)),
+          heartbeat_(given.heartbeat) {}
 
     void start(NewStream given);
     void on_changes(const Matched& matched) override;
@@ -76,6 +80,7 @@ private:
     CallPtr call_;
     core::WatchFilter filter_;
     std::shared_ptr<void> place_;
+    std::optional<std::chrono::milliseconds> heartbeat_;
     std::chrono::steady_clock::time_point last_bookmark_{};
     bool is_quiet_ = true;  // No event came for it since the last on_aged().
     bool gone_{};
