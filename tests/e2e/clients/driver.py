@@ -62,16 +62,17 @@ import sys
 import tempfile
 import threading
 import time
-from collections.abc import Callable, Iterator
+import uuid
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
 from support.access import AccessCluster
-from support.asking import ask, await_that
+from support.asking import Answer, ask, await_that
 from support.checkout import ROOT
 from support.cluster import Cluster
-from support.proxy import FaultPlan, Proxy
+from support.proxy import FaultPlan, Proxy, Rejection
 from support.run import Run
 
 LANGUAGES = os.environ.get('GAVEL_CLIENTS', 'python,asyncio,javascript,go').split(',')
@@ -168,6 +169,29 @@ class Driver:
         self.send('hold', id, names=[name], **more)
         return self.take('held', id)
 
+    def await_state(self, state: str, id: str = 'cache', seconds: float = 30) -> None:
+        """Takes the state events of a cache, up to the first that reports this state."""
+        while self.take('state', id, seconds)['state'] != state:
+            pass
+
+    def cache(self, prefix: str, id: str = 'cache', **more: object) -> dict[str, Any]:
+        self.send('cache', id, prefix=prefix, **more)
+        return self.take('opened', id)
+
+    def read(self, cache: str = 'cache', **more: object) -> dict[str, Any]:
+        return self.ask('read', 'reader', cache=cache, **more)
+
+    def reject_everything(self) -> None:
+        """Returns after the first rejection, when a single watch has no open poll any more."""
+        rejected: list[bytes] = []
+
+        def reject(request: bytes) -> Rejection:
+            rejected.append(request)
+            return Rejection(503, 'no-leader')
+
+        self.faults.choose = reject
+        await_that('a request is rejected', lambda: rejected, 10)
+
     def end(self, do: str = 'leave', id: str = 'a') -> object:
         """Ends a lasting order, such as a hold or a watch, and returns its error."""
         self.send(do, id)
@@ -183,16 +207,52 @@ class Setup:
     def driver(self, **environment: str) -> Driver:
         return self._stack.enter_context(Driver(self.cluster, self.language, environment))
 
-    def ask(self, method: str, target: str, body: bytes = b'') -> Any:
+    def request(self, method: str, target: str, body: bytes = b'',
+                headers: dict[str, str] | None = None) -> Answer:
         """Sends a request to the last member, which no test stops. With access control, it acts as root."""
         member = self.cluster.members[-1]
-        if isinstance(self.cluster, AccessCluster):
-            answer = ask(connection := self.cluster.root.at(member).connect(), method, target, body)
-            connection.close()
-        else:
-            answer = member.ask(method, target, body)
+        caller = self.cluster.root.at(member) if isinstance(self.cluster, AccessCluster) else member
+        with contextlib.closing(caller.connect()) as connection:
+            return ask(connection, method, target, body, headers)
+
+    def ask(self, method: str, target: str, body: bytes = b'') -> Any:
+        answer = self.request(method, target, body)
         assert answer.ok, answer
         return answer.json() if answer.body else None
+
+    def write(self, values: dict[str, str | None]) -> int:
+        """Puts the keys, or deletes those with None, and returns the last revision.
+
+        Each 100 keys are one transaction, which is retried during an election.
+        """
+        operations = [{'delete': {'key': key}} if value is None else {'put': {'key': key, 'value': value}}
+                      for key, value in values.items()]
+        answers: list[Answer] = []
+        for at in range(0, len(operations), 100):
+            body = json.dumps({'then': operations[at:at + 100]}).encode()
+            headers = {'Idempotency-Key': uuid.uuid4().hex}
+
+            def is_answered() -> bool:
+                answers.append(self.request('POST', '/v1/transactions', body, headers))
+                return answers[-1].status not in (0, 503, 504)
+
+            await_that('the keys are written', is_answered)
+            assert answers[-1].ok, answers[-1]
+        return int(answers[-1].json()['revision'])
+
+    def entries(self, prefix: str, revision: int | None = None) -> list[dict[str, Any]]:
+        """Lists a prefix in the form in which a driver reports entries."""
+        first = f'/v1/config?prefix={prefix}&values=base64' + (f'&revision={revision}' if revision else '')
+        pages = [self.ask('GET', first)]
+        while cursor := pages[-1].get('next_cursor'):
+            pages.append(self.ask('GET', f'{first}&cursor={cursor}'))
+        return [{'key': item['key'], 'value': item['value_base64'], 'content_type': item['content_type'],
+                 'revision': item['revision']} for page in pages for item in page['items']]
+
+    def metadata(self, key: str) -> Any:
+        """Returns None if the key does not exist."""
+        answer = self.request('GET', f'/v1/config/{key}?meta=true')
+        return None if answer.status == 404 else answer.json()
 
     def lock(self, name: str = 'deploy') -> Any:
         return self.ask('GET', f'/v1/locks/{name}')
@@ -234,10 +294,15 @@ def setup_for(run: Run, language: str, level: int | None = None,
         yield Setup(created, language, stack)
 
 
-def for_each_language(action: Callable[[str], None]) -> None:
+def one_member(run: Run, level: int | None = None) -> Cluster:
+    """Creates the cluster of a test in which no member fails."""
+    return Cluster(run, size=1, level=level)
+
+
+def for_each_language(action: Callable[[str], None], languages: Sequence[str] = LANGUAGES) -> None:
     """Runs the action for all languages in parallel, because these tests mostly wait."""
     with ThreadPoolExecutor(len(LANGUAGES)) as pool:
-        futures = {language: pool.submit(action, language) for language in LANGUAGES}
+        futures = {language: pool.submit(action, language) for language in languages}
     # A broken barrier only means that another language has failed.
     failures = [(language, error) for language, future in futures.items()
                 if (error := future.exception()) and not isinstance(error, threading.BrokenBarrierError)]
@@ -275,3 +340,6 @@ def in_one_cluster(test: Callable[[SharedSetup], None], level: int | None = None
                         raise
             for_each_language(one)
     return in_all
+
+
+at_one_member = functools.partial(in_one_cluster, cluster=one_member)

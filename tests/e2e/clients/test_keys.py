@@ -1,5 +1,4 @@
 """These tests cover keys, transactions, watches, and the ways to connect to a member."""
-import base64
 import itertools
 import json
 import re
@@ -9,8 +8,7 @@ from typing import Any
 
 import pytest
 
-from e2e.clients.driver import Driver, Setup, in_each_language
-from support.asking import await_that
+from e2e.clients.driver import Driver, Setup, b64, in_each_language
 from support.proxy import Fault, Rejection
 
 pytestmark = pytest.mark.unsanitized('it measures fractions of short TTLs')
@@ -18,10 +16,6 @@ pytestmark = pytest.mark.unsanitized('it measures fractions of short TTLs')
 VALUES = [(bytes(range(256)), 'application/octet-stream'), (b'', 'application/octet-stream'),
           (b'{ "n": 12345678901234567890.10 }', 'application/json'),
           ('\ufeffgrün'.encode(), 'text/plain; charset=utf-8')]
-
-
-def b64(value: bytes) -> str:
-    return base64.b64encode(value).decode()
 
 
 def key_of(request: bytes) -> tuple[bytes, int, int, bytes]:
@@ -216,7 +210,7 @@ def test_a_watch_leaves_a_member_that_is_partitioned(setup: Setup) -> None:
     assert first.await_ok('/livez')
     setup.ask('PUT', '/v1/config/a', b'1')
     driver.send('watch', 'w', prefix='', since=position)
-    assert driver.take('revision', 'w')['changes'] == [{'key': 'a', 'value': b64(b'1')}]
+    assert driver.take('revision', 'w', 10)['changes'] == [{'key': 'a', 'value': b64(b'1')}]
 
 
 @in_each_language
@@ -257,8 +251,12 @@ def test_a_client_connects_over_tls_with_a_token_or_over_the_unix_socket(setup: 
     distrusting = setup.driver(**{**files, 'GAVEL_CA': f'{certs}/client-ca.crt'})
     distrusting.send('hold', names=['deploy'], timeout=0)
     assert 'certificate' in distrusting.take('ended')['message']
-    careless = setup.driver(GAVEL_ENDPOINTS='http://gavel.invalid', GAVEL_TOKEN_FILE=str(token))
-    await_that('a token in plain is refused', lambda: careless.process.poll(), 20)
+
+    # 0.0.0.0 is not a loopback address, but a connection to it would reach the proxy of the last member.
+    careless = setup.driver(GAVEL_ENDPOINTS=f'http://0.0.0.0:{driver.proxies[-1].port}',
+                            GAVEL_TOKEN_FILE=str(token))
+    sent = driver.faults.script()
+    assert 'https://' in careless.ask('get', key='a')['message'] and not sent
 
 
 @in_each_language

@@ -167,7 +167,9 @@ def test_6_a_long_wait_is_renewed_before_a_proxy_closes_it(setup: Setup) -> None
     order = setup.await_queue(2)
     await_that('both are asked again', lambda: all(times and times[-1] - times[0] > 5
                                                    for times in asked.values()), 27)
-    assert all(len(times) < 8 for times in asked.values()) and setup.await_queue(2) == order
+    acquires, polls = asked.values()
+    assert len(acquires) < 8 and setup.await_queue(2) == order
+    assert len(polls) < 4 + (polls[-1] - polls[0]) / 1.5, 'an idle watch polls every 1.5 s'
     setup.ask('DELETE', f'/v1/locks/deploy?token={token}')
     assert driver.take('held')['session'] == order[0]
 
