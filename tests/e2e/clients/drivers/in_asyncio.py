@@ -1,45 +1,30 @@
-"""This is the driver of the Python client. ../driver.py describes the protocol."""
+"""This is the driver of the asyncio client. ../driver.py describes the protocol."""
 import asyncio
 import base64
 import contextlib
+import inspect
 import json
 import sys
 import time
 from typing import Any
 
-from gavel import (AsyncGavel, AsyncLock, Conflict, Entry, GavelError, LockLost, LockTimeout, Reset,
-                   Unavailable)
+from gavel import AsyncGavel, AsyncLock, GavelError
+from in_python import (BLOCK_ORDERS, Order, call_of, client_options, described, given, lock_options, opened,
+                       send, send_step, shown_changes, with_entry)
 
-Order = dict[str, Any]
-ERRORS = {LockLost: 'lost', LockTimeout: 'timeout', asyncio.CancelledError: 'cancelled', Conflict: 'conflict',
-          Unavailable: 'unavailable', ZeroDivisionError: 'own'}
-slept = 0.0
-client = AsyncGavel(clock=lambda: time.monotonic() + slept)
-sessions: dict[str, Any] = {}
 inboxes: dict[str, asyncio.Queue[str]] = {}
-tasks: dict[str, asyncio.Task[None]] = {}
 
 
-def send(order: Order, event: str, **more: object) -> None:
-    print(json.dumps({'id': order['id'], 'event': event, **more}), flush=True)
-
-
-def described(error: BaseException) -> dict[str, str]:
-    return {'error': ERRORS.get(type(error), getattr(error, 'code', repr(error))), 'message': str(error)}
-
-
-def shown(entry: Entry) -> Order:
-    return {'key': entry.key, 'value': base64.b64encode(entry.value).decode(),
-            'content_type': entry.content_type, 'revision': entry.revision}
-
-
-async def within_block(order: Order, lock: AsyncLock) -> None:
+async def within_block(client: AsyncGavel, order: Order, lock: AsyncLock) -> None:
+    opened[order['id']] = lock
     inbox = inboxes[order['id']] = asyncio.Queue()
     send(order, 'held', token=lock.token, session=lock.session.id)
     while True:
         try:
             do = await inbox.get()
         except asyncio.CancelledError:
+            if not lock.held.lost.is_set():
+                raise
             send(order, 'lost')
             continue
         if do == 'leave':
@@ -57,17 +42,14 @@ async def within_block(order: Order, lock: AsyncLock) -> None:
             send(order, 'done', **described(error))
 
 
-async def hold(order: Order) -> Order:
-    options = {name: order[name] for name in order.keys() - {'do', 'id', 'names', 'lead', 'session'}}
-    if 'session' in order:
-        options['session'] = sessions[order['session']]
+async def hold(client: AsyncGavel, order: Order) -> None:
+    options = lock_options(order)
     async with (client.lead(order['names'][0], order['lead'], **options) if 'lead' in order
                 else client.lock(order['names'], **options)) as lock:
-        await within_block(order, lock)
-    return {}
+        await within_block(client, order, lock)
 
 
-async def churn(order: Order) -> Order:
+async def churn(client: AsyncGavel, order: Order) -> None:
     while True:
         with contextlib.suppress(GavelError):
             async with client.lock(order['name'], ttl=order['ttl']) as lock:
@@ -78,66 +60,93 @@ async def churn(order: Order) -> Order:
                     await asyncio.sleep(0.05)
 
 
-async def watch(order: Order) -> Order:
-    async for step in client.watch(order['prefix'], since=order.get('since')):
-        if isinstance(step, Reset):
-            send(order, 'reset', reason=step.reason)
-            continue
-        changes = [{'key': each.key, **({'value': shown(each.entry)['value']} if each.entry else {})}
-                   for each in step.changes]
-        send(order, 'revision', number=step.number, position=step.position, changes=changes)
-    return {}
+async def watch(client: AsyncGavel, order: Order) -> None:
+    steps = client.watch(order['prefix'], since=order.get('since'),
+                         on_contact=lambda connected, _: send(order, 'contact', connected=connected))
+    async for step in steps:
+        send_step(order, step)
 
 
-async def execute(order: Order) -> Order:
-    global slept
-    key, revision = order.get('key', ''), order.get('if_revision')
-    match order['do']:
-        case 'session':
-            sessions[order['id']] = client.blocking.session(order['ttl'])
-            return {'session': sessions[order['id']].id}
-        case 'sleep':
-            slept += order['seconds']
-        case 'block':
-            time.sleep(order['seconds'])
-        case 'get':
-            entry = await client.get(key)
-            return {'entry': shown(entry)} if entry else {}
-        case 'put':
-            return {'revision': await client.put(key, base64.b64decode(order['value']), if_revision=revision,
-                                                 content_type=order.get('content_type'),
-                                                 session=sessions.get(order.get('session', '')))}
-        case 'delete':
-            return {'existed': await client.delete(key, if_revision=revision)}
-        case 'entries':
-            return {'entries': [shown(each) for each in await client.entries(order['prefix'])]}
-        case 'swap':
-            get, put = {'get': {'key': key}}, {'put': {'key': key, 'value': base64.b64decode(order['new'])}}
-            outcome = await client.transact([{'key': key, 'value': base64.b64decode(order['old'])}],
-                                            [put, get], [get])
-            entry = outcome.got[key]
-            return {'succeeded': outcome.succeeded, 'entry': entry and shown(entry)}
-    return {}
+async def observe(client: AsyncGavel, order: Order) -> None:
+    async for entry in client.observe(order['name']):
+        send(order, 'leader', **with_entry(entry))
 
 
-async def run_order(order: Order) -> None:
-    lasting = {'hold': hold, 'churn': churn, 'watch': watch}.get(order['do'])
+async def until_cancelled() -> None:
+    with contextlib.suppress(asyncio.CancelledError):
+        await asyncio.Event().wait()
+
+
+async def cache(client: AsyncGavel, order: Order) -> None:
+    is_open = asyncio.Event()
+
+    async def on_change(changes: list[Any], revision: int) -> None:
+        await is_open.wait()
+        send(order, 'change', revision=revision, changes=shown_changes(changes))
+
+    async def on_state(state: str) -> None:
+        await is_open.wait()
+        send(order, 'state', state=state)
+
+    async with client.cache(order['prefix'], on_change=None if order.get('quiet') else on_change,
+                            on_state=on_state, **given(order, 'file', 'timeout')) as opened[order['id']]:
+        send(order, 'opened', state=opened[order['id']].state, revision=opened[order['id']].revision)
+        is_open.set()
+        await until_cancelled()
+
+
+async def register(client: AsyncGavel, order: Order) -> None:
+    is_open = asyncio.Event()
+
+    async def on_state(registered: bool) -> None:
+        await is_open.wait()
+        send(order, 'registered', registered=registered)
+
+    async with client.register(order['key'], base64.b64decode(order['value']), on_state=on_state,
+                               **given(order, 'ttl')) as opened[order['id']]:
+        is_open.set()
+        await until_cancelled()
+
+
+LASTING = {each.__name__: each for each in (hold, churn, watch, observe, cache, register)}
+
+
+async def run_order(client: AsyncGavel | Exception, order: Order) -> None:
+    result: Order = {}
     try:
-        result = await (lasting or execute)(order)
-    except (Exception, asyncio.CancelledError) as error:
+        if isinstance(client, Exception):
+            raise client
+        if order['do'] in LASTING:
+            await LASTING[order['do']](client, order)
+        else:
+            done, describe = call_of(client, order)
+            result = describe(await done if inspect.isawaitable(done) else done)
+    except asyncio.CancelledError:
+        result = described(GavelError('cancelled', 'the task was cancelled'))
+    except Exception as error:
         result = described(error)
-    send(order, 'ended' if lasting else 'done', **result)
+    send(order, 'ended' if order['do'] in LASTING else 'done', **result)
 
 
 async def main() -> None:
+    client: AsyncGavel | Exception
+    try:
+        client = AsyncGavel(**client_options())
+    except (GavelError, ValueError) as error:
+        client = error
+    lasting: dict[str, asyncio.Task[None]] = {}
+    running: set[asyncio.Task[None]] = set()
     while line := await asyncio.to_thread(sys.stdin.readline):
         order = json.loads(line)
         if order['do'] == 'cancel':
-            tasks[order['id']].cancel()
-        elif order['do'] in ('check', 'confirm', 'guarded', 'leave', 'fail'):
+            lasting[order['id']].cancel()
+        elif order['do'] in BLOCK_ORDERS:
             inboxes[order['id']].put_nowait(order['do'])
         else:
-            tasks[order['id']] = asyncio.create_task(run_order(order))
+            running.add(task := asyncio.create_task(run_order(client, order)))
+            task.add_done_callback(running.discard)
+            if order['do'] in LASTING:
+                lasting[order['id']] = task
 
 
 asyncio.run(main())

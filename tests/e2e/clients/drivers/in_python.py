@@ -1,0 +1,278 @@
+"""This is the driver of the blocking Python client. ../driver.py describes the protocol."""
+import base64
+import contextlib
+import hashlib
+import json
+import os
+import queue
+import subprocess
+import sys
+import threading
+import time
+from collections.abc import Callable
+from typing import Any
+
+from gavel import Conflict, Entry, Gavel, GavelError, LockLost, Reset, Unavailable
+
+Order = dict[str, Any]
+ERRORS = {LockLost: 'lost', TimeoutError: 'timeout', Conflict: 'conflict', Unavailable: 'unavailable',
+          ZeroDivisionError: 'own'}
+BLOCK_ORDERS = ('check', 'confirm', 'guarded', 'leave', 'fail')
+slept = 0.0
+printing = threading.Lock()
+# This maps the id of an order to the session, lock, cache or registration that it opened.
+opened: dict[str, Any] = {}
+inboxes: dict[str, queue.Queue[str]] = {}
+
+
+def client_options() -> dict[str, Any]:
+    defaults = {name: os.environ.get(f'GAVEL_TEST_{name.upper()}') for name in ('author', 'session_name')}
+    return {'clock': lambda: time.monotonic() + slept,
+            **{name: value for name, value in defaults.items() if value}}
+
+
+def send(order: Order, event: str, **more: object) -> None:
+    with printing:
+        print(json.dumps({'id': order['id'], 'event': event, **more}), flush=True)
+
+
+def described(error: BaseException) -> Order:
+    code = getattr(error, 'code', type(error).__name__)
+    name = next((name for kind, name in ERRORS.items() if isinstance(error, kind)), code)
+    return {'error': name, 'code': code, 'message': str(error)}
+
+
+def b64(value: bytes) -> str:
+    return base64.b64encode(value).decode()
+
+
+def shown(entry: Entry) -> Order:
+    return {'key': entry.key, 'value': b64(entry.value), 'content_type': entry.content_type,
+            'revision': entry.revision}
+
+
+def with_entry(entry: Entry | None) -> Order:
+    return {'entry': shown(entry)} if entry else {}
+
+
+def shown_changes(changes: list[Any]) -> list[Order]:
+    return [{'key': each.key, **({'value': b64(each.entry.value)} if each.entry else {})} for each in changes]
+
+
+def given(order: Order, *names: str) -> Order:
+    return {name: order[name] for name in names if name in order}
+
+
+def lock_options(order: Order) -> Order:
+    options = {name: order[name] for name in order.keys() - {'do', 'id', 'names', 'lead', 'session'}}
+    return {**options, 'session': opened.get(order.get('session', ''))}
+
+
+def send_step(order: Order, step: Any) -> None:
+    if isinstance(step, Reset):
+        send(order, 'reset', reason=step.reason)
+    else:
+        send(order, 'revision', number=step.number, position=step.position,
+             changes=shown_changes(step.changes))
+
+
+def read(order: Order) -> Order:
+    cache, at = opened[order['cache']], time.time()
+    state, error = cache.state, cache.error
+    snapshot = cache.snapshot()
+    result = {'state': state, 'revision': snapshot.revision, 'at': at,
+              **({'error_code': error.code} if error else {})}
+    entries = [snapshot[key] for key in sorted(snapshot)]
+    if not order.get('digest'):
+        return {**result, 'entries': [shown(each) for each in entries]}
+    lines = ''.join(f'{each.key} {each.revision} {b64(each.value)}\n' for each in entries)
+    return {**result, 'count': len(entries), 'digest': hashlib.sha256(lines.encode()).hexdigest()}
+
+
+def shown_lock(info: Any) -> Order:
+    def party(each: Any) -> Order:
+        return {'session': each.session, 'name': each.session_name, 'mode': each.mode}
+
+    return {'holders': [{**party(each), 'token': each.token} for each in info.holders],
+            'waiters': [party(each) for each in info.waiters],
+            'holder_count': info.holder_count, 'queue_length': info.queue_length}
+
+
+def shown_history(changes: list[Any]) -> Order:
+    return {'changes': [{'revision': each.revision, 'author': each.author, 'reason': each.reason,
+                         **({} if each.value is None else {'value': b64(each.value)})} for each in changes]}
+
+
+def call_of(client: Any, order: Order) -> tuple[Any, Callable[[Any], Order]]:
+    """Makes the call of an order. Returns its result, which may be awaitable, and what describes it."""
+    key, notes = order.get('key', ''), given(order, 'author', 'reason')
+    match order['do']:
+        case 'get':
+            return client.get(key), with_entry
+        case 'put':
+            return client.put(key, base64.b64decode(order['value']), **notes,
+                              **given(order, 'if_revision', 'content_type'),
+                              session=opened.get(order.get('session', ''))), lambda done: {'revision': done}
+        case 'delete':
+            return client.delete(key, **notes, **given(order, 'if_revision')), lambda done: {'existed': done}
+        case 'entries':
+            return client.entries(order['prefix']), lambda done: {'entries': [shown(each) for each in done]}
+        case 'swap':
+            get, put = {'get': {'key': key}}, {'put': {'key': key, 'value': base64.b64decode(order['new'])}}
+            condition = {'key': key, 'value': base64.b64decode(order['old'])}
+            return client.transact([condition], [put, get], [get], **notes), lambda done: {
+                'succeeded': done.succeeded, 'entry': done.got[key] and shown(done.got[key])}
+        case 'await':
+            return opened[order['cache']].wait_for(order['revision'], order['timeout']), lambda _: {}
+        case 'update':
+            return opened[order['registration']].update(base64.b64decode(order['value'])), lambda _: {}
+        case 'proclaim':
+            return opened[order['hold']].proclaim(order['value']), lambda _: {}
+        case 'leader':
+            return client.leader(order['name']), with_entry
+        case 'inspect':
+            return client.inspect_lock(order['name']), shown_lock
+        case 'history':
+            return client.history(key, **given(order, 'limit')), shown_history
+    return execute_locally(getattr(client, 'blocking', client), order), lambda done: done
+
+
+def execute_locally(client: Gavel, order: Order) -> Order:
+    global slept
+    match order['do']:
+        case 'session':
+            session = client.session(order['ttl'], name=order.get('name'),
+                                     on_lost=lambda _: send(order, 'lost'))
+            opened[order['id']] = session
+            return {'session': session.id}
+        case 'sleep':
+            slept += order['seconds']
+        case 'block':
+            time.sleep(order['seconds'])
+        case 'read':
+            return read(order)
+        case 'spawn':
+            child = subprocess.Popen(order['argv'], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
+            return {'pid': child.pid}
+        case unknown:
+            raise ValueError(f'unknown order {unknown}')
+    return {}
+
+
+def hold(client: Gavel, order: Order, stop: threading.Event) -> None:
+    options = {**lock_options(order), 'stop': stop}
+    with (client.lead(order['names'][0], order['lead'], **options) if 'lead' in order
+          else client.lock(order['names'], **options)) as lock:
+        opened[order['id']] = lock
+        inbox = inboxes[order['id']] = queue.Queue()
+        send(order, 'held', token=lock.token, session=lock.session.id)
+        lock.when_lost(lambda _: send(order, 'lost'))
+        while (do := inbox.get()) != 'leave':
+            if do == 'fail':
+                raise ZeroDivisionError
+            if do == 'cancel':
+                raise GavelError('cancelled', 'the hold was cancelled')
+            try:
+                {'check': lock.check, 'confirm': lock.confirm,
+                 'guarded': lambda: client.put('guarded', b'', guard=lock)}[do]()
+                send(order, 'done')
+            except GavelError as error:
+                send(order, 'done', **described(error))
+
+
+def churn(client: Gavel, order: Order, stop: threading.Event) -> None:
+    while not stop.is_set():
+        with contextlib.suppress(GavelError), client.lock(order['name'], ttl=order['ttl'], stop=stop) as lock:
+            for _ in range(3):
+                at = time.time()
+                lock.check()
+                send(order, 'believes', token=lock.token, at=at)
+                time.sleep(0.05)
+
+
+def watch(client: Gavel, order: Order, stop: threading.Event) -> None:
+    for step in client.watch(order['prefix'], since=order.get('since'), stop=stop,
+                             on_contact=lambda connected, _: send(order, 'contact', connected=connected)):
+        send_step(order, step)
+    raise GavelError('cancelled', 'the watch was cancelled')
+
+
+def observe(client: Gavel, order: Order, stop: threading.Event) -> None:
+    for entry in client.observe(order['name'], stop=stop):
+        send(order, 'leader', **with_entry(entry))
+    raise GavelError('cancelled', 'the observation was cancelled')
+
+
+def cache(client: Gavel, order: Order, stop: threading.Event) -> None:
+    is_open = threading.Event()
+
+    def on_change(changes: list[Any], revision: int) -> None:
+        is_open.wait()
+        send(order, 'change', revision=revision, changes=shown_changes(changes))
+
+    def on_state(state: str) -> None:
+        is_open.wait()
+        send(order, 'state', state=state)
+
+    with client.cache(order['prefix'], on_change=None if order.get('quiet') else on_change, on_state=on_state,
+                      **given(order, 'file', 'timeout')) as opened[order['id']]:
+        send(order, 'opened', state=opened[order['id']].state, revision=opened[order['id']].revision)
+        is_open.set()
+        stop.wait()
+
+
+def register(client: Gavel, order: Order, stop: threading.Event) -> None:
+    is_open = threading.Event()
+
+    def on_state(registered: bool) -> None:
+        is_open.wait()
+        send(order, 'registered', registered=registered)
+
+    with client.register(order['key'], base64.b64decode(order['value']), on_state=on_state,
+                         **given(order, 'ttl')) as opened[order['id']]:
+        is_open.set()
+        stop.wait()
+
+
+LASTING = {each.__name__: each for each in (hold, churn, watch, observe, cache, register)}
+
+
+def run_order(client: Gavel | Exception, order: Order, stop: threading.Event) -> None:
+    result: Order = {}
+    try:
+        if isinstance(client, Exception):
+            raise client
+        if order['do'] in LASTING:
+            LASTING[order['do']](client, order, stop)
+        else:
+            done, describe = call_of(client, order)
+            result = describe(done)
+    except Exception as error:
+        result = described(error)
+    send(order, 'ended' if order['do'] in LASTING else 'done', **result)
+
+
+def main() -> None:
+    client: Gavel | Exception
+    try:
+        client = Gavel(**client_options())
+    except (GavelError, ValueError) as error:
+        client = error
+    stops: dict[str, threading.Event] = {}
+    for order in map(json.loads, sys.stdin):
+        if order['do'] == 'cancel':
+            stops[order['id']].set()
+            inboxes.get(order['id'], queue.Queue()).put('cancel')
+        elif order['do'] in BLOCK_ORDERS:
+            inboxes[order['id']].put(order['do'])
+        elif order['do'] == 'block':
+            run_order(client, order, threading.Event())
+        else:
+            stop = threading.Event()
+            if order['do'] in LASTING:
+                stops[order['id']] = stop
+            threading.Thread(target=run_order, args=(client, order, stop), daemon=True).start()
+
+
+if __name__ == '__main__':
+    main()
