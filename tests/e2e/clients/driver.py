@@ -246,8 +246,8 @@ class Setup:
         pages = [self.ask('GET', first)]
         while cursor := pages[-1].get('next_cursor'):
             pages.append(self.ask('GET', f'{first}&cursor={cursor}'))
-        return [{'key': item['key'], 'value': item['value_base64'], 'content_type': item['content_type'],
-                 'revision': item['revision']} for page in pages for item in page['items']]
+        return [{name: item[name] for name in ('key', 'value', 'content_type', 'revision')}
+                for page in pages for item in page['items']]
 
     def metadata(self, key: str) -> Any:
         """Returns None if the key does not exist."""

@@ -55,7 +55,8 @@ class Writer:
         self._sequence += 1
         key = f'gavel-seq.{self._client}.{self._sequence}.{self._revision}'
         body = json.dumps({'then': [
-            {'delete': {'key': name}} if value is None else {'put': {'key': name, 'value_base64': value}}
+            {'delete': {'key': name}} if value is None
+            else {'put': {'key': name, 'value': value, 'encoding': 'base64'}}
             for name, value in values.items()]}).encode()
 
         def is_acknowledged() -> bool:

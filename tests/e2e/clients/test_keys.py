@@ -186,8 +186,7 @@ def test_a_watch_delivers_complete_revisions_once_through_outages_and_resets(set
     setup.ask('DELETE', '/v1/config/app/a')
     assert driver.take('revision', 'w')['changes'] == [{'key': 'app/a'}]
 
-    for _ in range(17):  # The history retains 16 MiB.
-        setup.ask('PUT', '/v1/config/large', bytes(1 << 20))
+    setup.ask('DELETE', '/v1/history?key=app/b')  # This also discards changes from the watch history.
     for since, reason in ((position, 'compacted'), (f'{revisions[0]}.00000001', 'other-cluster')):
         driver.send('watch', reason, prefix='app/b', since=since)
         assert driver.take('reset', reason)['reason'] == reason
