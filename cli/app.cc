@@ -67,7 +67,7 @@ void build(CLI::App& app, GlobalOptions& options, Action& action) {
         ->type_name("FILE");
     add_name(app, "--cert-key", options.target.tls.key,
              "Private key of the client certificate (default: $GAVEL_CERT_KEY, NAME.key next to "
-             "NAME.crt, or the certificate file)")
+             "the certificate, or the certificate file)")
         ->type_name("FILE");
     add_name(app, "--token-file", options.target.tls.token,
              "File that contains the access token (default: $GAVEL_TOKEN_FILE)")

@@ -3,18 +3,41 @@
 #include <filesystem>
 #include <mutex>
 #include <utility>
+#include <vector>
 
 #include "tls/keyring.h"
 
 namespace gavel::cli {
 namespace {
 
-// `gavel cert` writes NAME.key next to NAME.crt.
-std::string default_key_file(const std::string& certificate) {
-    if (!certificate.ends_with(".crt")) return {};
-    const auto key = std::filesystem::path(certificate).replace_extension(".key");
-    std::error_code unknown;
-    return std::filesystem::exists(key, unknown) ? key.string() : std::string();
+tls::Setup setup_with_key(const TlsFiles& files, const std::string& key) {
+    return {.certificate = {"--cert", files.certificate},
+            .key = {"--cert-key", key},
+            .authorities = {"--ca", files.authorities},
+            .rules = {.party = tls::Party::server}};
+}
+
+// Returns one setup for each file that may contain the key, in the order in which to try them.
+// Unless it was given, the key is in NAME.key, as `gavel cert` writes it, or with the certificate.
+std::vector<tls::Setup> candidate_setups(const TlsFiles& files) {
+    std::vector<tls::Setup> setups;
+    if (files.key.empty() && !files.certificate.empty()) {
+        const auto adjacent = std::filesystem::path(files.certificate).replace_extension(".key");
+        std::error_code unknown;
+        if (std::filesystem::exists(adjacent, unknown))
+            setups.push_back(setup_with_key(files, adjacent.string()));
+    }
+    setups.push_back(setup_with_key(files, files.key));
+    return setups;
+}
+
+// The keyring keeps its last valid credentials if no setup is valid.
+void renew_keyring(tls::Keyring& keyring, const std::vector<tls::Setup>& setups) {
+    for (const tls::Setup& setup : setups) {
+        keyring.set_setup(setup);
+        keyring.renew(tls::Keyring::When::at_once);
+        if (keyring.reload_error().empty()) return;
+    }
 }
 
 }  // namespace
@@ -40,18 +63,21 @@ Credentials::~Credentials() = default;
 
 Result<std::shared_ptr<const tls::Keyring>, ConfigError> Credentials::keyring() {
     const std::lock_guard lock(cache_->mutex);
+    const auto setups = candidate_setups(files_);
     if (cache_->keyring) {
-        cache_->keyring->renew(tls::Keyring::When::at_once);
+        renew_keyring(*cache_->keyring, setups);
         return cache_->keyring;
     }
-    const std::string key = files_.key.empty() ? default_key_file(files_.certificate) : files_.key;
-    const auto opened = tls::Keyring::open({.setup = {.certificate = {"--cert", files_.certificate},
-                                                      .key = {"--cert-key", key},
-                                                      .authorities = {"--ca", files_.authorities},
-                                                      .rules = {.party = tls::Party::server}}});
-    if (!opened) return opened.error();
-    cache_->keyring = *opened;
-    return cache_->keyring;
+    std::vector<ConfigError> errors;
+    for (const tls::Setup& setup : setups) {
+        const auto opened = tls::Keyring::open({.setup = setup});
+        if (opened) {
+            cache_->keyring = *opened;
+            return cache_->keyring;
+        }
+        errors.push_back(opened.error());
+    }
+    return errors.front();
 }
 
 net::HttpServer http_server_of(const Endpoint& endpoint) {
