@@ -30,9 +30,6 @@ HttpRequest request_of(const Call& call, const std::string& request_id) {
                         .body = call.body,
                         .time_limit = call.attempt_limit,
                         .header_limit = call.header_limit};
-    request.on_headers = [&call](const HttpResponse& response) {
-        if (call.on_partial && !response.header("gavel-partial").empty()) call.on_partial();
-    };
     request.headers.emplace(request.headers.begin(), "User-Agent", "gavel/" GAVEL_VERSION);
     request.headers.emplace_back("X-Request-Id", request_id);
     if (!call.body.empty() || call.method == "PUT") {
@@ -283,6 +280,12 @@ Result<HttpResponse, Failure> Client::stream(
     const Call& call, const std::function<bool(std::string_view)>& on_piece) {
     const std::string request_id = random_id();
     HttpRequest request = request_of(call, request_id);
+    request.on_headers = [&](const HttpResponse& response) {
+        if (response.status != 200) return;
+        if (present().credentials) present().credentials->token().record_acceptance();
+        if (call.on_open) call.on_open();
+        if (call.on_partial && !response.header("gavel-partial").empty()) call.on_partial();
+    };
     look_up_all(request);
     const auto deadline = Clock::now() + call.header_limit.value_or(call.attempt_limit);
     for (std::size_t since_late = endpoints_.size();; use_next_endpoint()) {
@@ -326,8 +329,9 @@ Result<HttpResponse, Failure> Client::judge(Result<HttpResponse, HttpFailure> an
             foreign_.clear();
             sequence_.observe(answer->header("gavel-revision"), failure.code);
         }
+        const auto& credentials = present().credentials;
         if (answer->status < 300) {
-            const auto& credentials = present().credentials;
+            if (credentials) credentials->token().record_acceptance();
             if (credentials && !answer->header("gavel-partial").empty())
                 credentials->saw_partial_response = true;
             return *std::move(answer);
@@ -337,6 +341,8 @@ Result<HttpResponse, Failure> Client::judge(Result<HttpResponse, HttpFailure> an
         const bool is_of_a_member = !answer->header("gavel-revision").empty();
         failure.may_be_done = (failure.status != 503 || !is_of_a_member) && failure.status != 429 &&
                               (failure.retryable || failure.status >= 500);
+        if (failure.status == 401 && is_of_the_cluster && credentials)
+            failure.retryable = credentials->token().record_rejection(Clock::now());
         if (!failure.retryable && !is_of_the_cluster) {
             // Only when all endpoints say so is it the answer: that of proxies before the members.
             foreign_.insert(present_);

@@ -38,6 +38,8 @@ struct Call {
     bool outlasts_no_leader = false;
     // This is called when a stream begins that omits what the caller may not read.
     std::function<void()> on_partial{};
+    // This is called when the headers of a successful stream have arrived.
+    std::function<void()> on_open{};
 };
 
 // The cluster as one server: any endpoint answers any call, so the next one is tried when one does

@@ -18,4 +18,17 @@ Result<TokenFile::Secret, Complaint> TokenFile::read() {
     return last_;
 }
 
+void TokenFile::record_acceptance() {
+    const std::lock_guard lock(mutex_);
+    was_accepted_ = true;
+    rejected_since_.reset();
+}
+
+bool TokenFile::record_rejection(std::chrono::steady_clock::time_point now) {
+    const std::lock_guard lock(mutex_);
+    if (path_.empty() || is_pinned_ || !was_accepted_) return false;
+    if (!rejected_since_) rejected_since_ = now;
+    return now - *rejected_since_ < renewal_grace;
+}
+
 }  // namespace gavel::cli

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <chrono>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -28,11 +30,20 @@ public:
     };
     Result<Secret, Complaint> read();
 
+    // A half-written file can contain a well-formed part of a token. Once a token has been
+    // accepted, rejections are therefore final only after they have lasted this long.
+    static constexpr std::chrono::seconds renewal_grace{2};
+    void record_acceptance();
+    // Returns whether the file may be in the middle of a renewal, so that a retry may succeed.
+    bool record_rejection(std::chrono::steady_clock::time_point now);
+
 private:
     const std::string path_;
     std::mutex mutex_;
     Secret last_;
     bool is_pinned_{};
+    bool was_accepted_{};
+    std::optional<std::chrono::steady_clock::time_point> rejected_since_{};
 };
 
 }  // namespace gavel::cli

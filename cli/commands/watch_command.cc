@@ -5,6 +5,7 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <chrono>
 #include <map>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -19,6 +20,7 @@
 #include "cli/client/api_call.h"
 #include "cli/client/client.h"
 #include "cli/client/sse.h"
+#include "cli/client/watch_limits.h"
 #include "cli/commands.h"
 #include "cli/common/json.h"
 #include "cli/common/text.h"
@@ -34,12 +36,8 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// Three bookmarks, of which the server sends one each 15 s, may be missing.
-constexpr milliseconds watch_silence_limit{50000};
-// A stream that begins now is opened at once, and what changes before that is not in it. For a
-// snapshot a leader is asked, and a member that is behind a position waits up to 10 s.
-constexpr milliseconds opening_limit{5000};
-constexpr milliseconds waiting_limit{12000};
+// An ordinary failover takes less time, and is not worth a message.
+constexpr milliseconds reported_outage{2000};
 constexpr milliseconds first_watch_pause{50};
 constexpr milliseconds longest_watch_pause{2000};
 
@@ -82,6 +80,7 @@ public:
                 if (!was_open && refused >= context_.endpoints.size()) {
                     return fail(foreign.value_or(failure));
                 }
+                report_outage(failure);
             } else {
                 // A member that lags behind, or cuts who is slow, ends its streams in good order,
                 // and would end the next one, too.
@@ -100,11 +99,34 @@ private:
         context_.say(failure.detail + "; retrying");
     }
 
+    void report_outage(const Failure& failure) {
+        const auto now = std::chrono::steady_clock::now();
+        if (!outage_) outage_ = Outage{.began = now, .is_reported = false};
+        // A timeout has already lasted long enough.
+        const bool is_long = failure.code == "timed-out" || now - outage_->began >= reported_outage;
+        if (is_long && !std::exchange(outage_->is_reported, true))
+            context_.say("lost contact with the cluster: " + describe(failure) + "; retrying");
+    }
+
+    void report_contact() {
+        if (outage_ && outage_->is_reported)
+            context_.say("regained contact with the cluster through " + client_.present().url());
+        outage_.reset();
+    }
+
     Result<HttpResponse, Failure> open_stream() {
-        const bool may_wait = options_.snapshot || position_.complete();
-        Call call{.target = target(),
-                  .attempt_limit = watch_silence_limit,
-                  .header_limit = may_wait ? waiting_limit : opening_limit};
+        auto answer = follow_stream(true);
+        // Members of 0.2.0 reject the heartbeat. Any other invalid request is rejected again.
+        if (answer || answer.error().status != 400 || answer.error().is_foreign) return answer;
+        return follow_stream(false);
+    }
+
+    Result<HttpResponse, Failure> follow_stream(bool with_heartbeat) {
+        Call call{.target = target() + (with_heartbeat ? "&heartbeat=1s" : ""),
+                  .attempt_limit =
+                      with_heartbeat ? limits_.silence() : WatchLimits::silence_without_heartbeat,
+                  .header_limit = limits_.opening()};
+        call.on_open = [this] { limits_.on_open(); };
         is_partial_ = false;
         call.on_partial = [this] {
             is_partial_ = true;
@@ -117,13 +139,19 @@ private:
         position_.on_connect();
         ++streams_;
         SseParser parser;
-        return client_.stream(call, [&](std::string_view piece) {
+        const auto began = std::chrono::steady_clock::now();
+        auto answer = client_.stream(call, [&](std::string_view piece) {
             opened_ = true;
             for (const auto& event : parser.feed(piece)) {
+                // A member that cannot serve the watch yet opens a stream, too, but sends no event.
+                report_contact();
                 if (!take(event) || !is_written()) return false;
             }
             return !parser.too_long();
         });
+        limits_.on_end(std::chrono::steady_clock::now() - began,
+                       !answer && answer.error().code == "timed-out");
+        return answer;
     }
 
     // What cannot be written, for the disk is full, must not be missing without a word.
@@ -171,6 +199,7 @@ private:
                                                           : take_of_snapshot(event.type, data);
             return goes_on && !exit_code_;
         }
+        if (event.type == "bookmark") limits_.on_caught_up();
         static const std::set<std::string> changes{"put", "delete", "lock", "member"};
         if (!changes.contains(event.type)) {
             if (id) position_.advance(*id);
@@ -441,6 +470,12 @@ private:
     const WatchOptions& options_;
     SignalQueue signals_{SIGINT, SIGTERM, SIGHUP, SIGQUIT};
     Client client_;
+    WatchLimits limits_{context_.endpoints.size()};
+    struct Outage {
+        std::chrono::steady_clock::time_point began;
+        bool is_reported;
+    };
+    std::optional<Outage> outage_{};
     std::set<std::string> told_{};
     WatchPosition position_;
     struct There {

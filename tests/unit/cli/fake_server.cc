@@ -157,7 +157,7 @@ bool FakeServer::answer(int connection, const FakeRequest& request, const FakeRe
     if (request.method != "HEAD" && reply.status != 204) message += reply.body;
     return ::send(connection, message.data(), message.size(), MSG_NOSIGNAL) ==
                static_cast<ssize_t>(message.size()) &&
-           !reply.stream;
+           (!reply.stream || reply.stays_open);
 }
 
 Endpoint closed_endpoint() { return {"127.0.0.1", std::to_string(gavel::test::free_port())}; }

@@ -30,6 +30,7 @@ struct FakeReply {
     bool stream = false;                           // No length: the body ends with the connection.
     std::map<std::string, std::string> headers{};  // More of them.
     bool is_member = true;                         // It says Gavel-Revision.
+    bool stays_open = false;                       // A stream falls silent after its body.
 };
 
 FakeReply problem(int status, const std::string& code, const std::string& more = {},

@@ -15,6 +15,7 @@
 #include "tests/unit/cli/fake_server.h"
 #include "tests/unit/cli/full_pipe.h"
 #include "tests/unit/cli/run.h"
+#include "tls/token.h"
 
 namespace gavel::cli {
 namespace {
@@ -63,7 +64,8 @@ TEST_F(Watch, PrintsOneLineForEachChange) {
     EXPECT_EQ(ran.out,
               "5  put  app/a  one\n6  delete  app/a\n"
               "7  lock  deploy  acquired by s1, fencing token 7\n");
-    EXPECT_EQ(server.requests()[0].target, "/v1/watch?prefix=app/&locks=deploy&since=4");
+    EXPECT_EQ(server.requests()[0].target,
+              "/v1/watch?prefix=app/&locks=deploy&since=4&heartbeat=1s");
     EXPECT_EQ(server.requests()[0].headers.at("accept"), "text/event-stream");
 }
 
@@ -112,6 +114,80 @@ TEST_F(Watch, DoesNotWaitLongForAMemberThatIsSilent) {
     EXPECT_LT(std::chrono::steady_clock::now() - begun, std::chrono::seconds(10));
 }
 
+TEST_F(Watch, LeavesAMemberWhoseStreamFallsSilentAndReportsItOnce) {
+    FakeServer frozen([](const FakeRequest&) {
+        FakeReply reply = stream(put_event(5, "a", "one"));
+        reply.stays_open = true;
+        return reply;
+    });
+    FakeServer other([](const FakeRequest&) {
+        return stream(put_event(6, "a", "two") + put_event(7, "a", "three"));
+    });
+    const auto begun = std::chrono::steady_clock::now();
+
+    const auto ran = run({"watch", "", "--count", "3", "-o", "value"},
+                         {frozen.endpoint(), test::closed_endpoint(), other.endpoint()});
+
+    EXPECT_LT(std::chrono::steady_clock::now() - begun, std::chrono::seconds(5));
+    EXPECT_EQ(ran.out, "one\ntwo\nthree\n");
+    EXPECT_THAT(ran.err, testing::MatchesRegex("gavel: lost contact[^\n]*\n"
+                                               "gavel: regained contact[^\n]*\n"));
+    EXPECT_THAT(ran.err, HasSubstr(other.endpoint().url()));
+}
+
+TEST_F(Watch, ReportsNoOutageForAQuickFailover) {
+    FakeServer first([](const FakeRequest&) { return stream(put_event(5, "a", "one")); });
+    FakeServer other([](const FakeRequest&) { return stream(put_event(6, "a", "two")); });
+
+    const auto ran = run({"watch", "", "--count", "2"},
+                         {first.endpoint(), test::closed_endpoint(), other.endpoint()});
+
+    EXPECT_EQ(ran.code, exit_success);
+    EXPECT_EQ(ran.err, "");
+}
+
+TEST_F(Watch, OmitsTheHeartbeatOnlyForAMemberThatRejectsIt) {
+    FakeServer older([](const FakeRequest& request) {
+        return request.target.find("heartbeat") == std::string::npos
+                   ? stream(put_event(5, "a", "one"))
+                   : problem(400, "unknown-parameter");
+    });
+    FakeServer newer([](const FakeRequest&) { return stream(put_event(6, "a", "two")); });
+
+    const auto ran =
+        run({"watch", "a", "--count", "2", "-o", "value"}, {older.endpoint(), newer.endpoint()});
+
+    EXPECT_EQ(ran.out, "one\ntwo\n");
+    EXPECT_EQ(ran.err, "");
+    EXPECT_EQ(newer.requests().at(0).target, "/v1/watch?prefix=a&heartbeat=1s");
+}
+
+TEST_F(Watch, EndsWhenTheRequestIsInvalidWithoutTheHeartbeatToo) {
+    FakeServer server([](const FakeRequest&) { return problem(400, "bad-name"); });
+
+    const auto ran = run({"watch", "a"}, {server.endpoint()});
+
+    EXPECT_EQ(ran.code, exit_error);
+    EXPECT_THAT(ran.err, HasSubstr("bad-name"));
+    EXPECT_EQ(server.requests().size(), 2U);
+}
+
+TEST_F(Watch, RetriesARejectedTokenOnlyIfTheTokenFileHasWorked) {
+    std::ofstream(file_) << tls::make_token();
+    int streams = 0;
+    FakeServer server([&streams](const FakeRequest&) {
+        ++streams;
+        return streams == 2 || streams == 5 ? stream(put_event(streams, "a", "x"))
+                                            : problem(401, "unauthenticated");
+    });
+    const std::vector<std::string> arguments{"--token-file", file_, "watch", "a", "--count", "2"};
+
+    EXPECT_EQ(run(arguments, {server.endpoint()}).code, exit_error);
+    EXPECT_EQ(server.requests().size(), 1U);
+    EXPECT_EQ(run(arguments, {server.endpoint()}).out, "2  put  a  x\n5  put  a  x\n");
+    std::filesystem::remove(file_);
+}
+
 TEST_F(Watch, LeavesAMemberThatEndsTheStream) {
     // It lives, and would go on like that: one event at a time.
     FakeServer lags([](const FakeRequest&) { return stream(put_event(5, "a", "one")); });
@@ -134,7 +210,7 @@ TEST_F(Watch, DoesNotSendSinceAgainOnceItHasAPosition) {
 
     run({"watch", "a", "--since", "4", "--count", "2"}, {server.endpoint()});
 
-    EXPECT_EQ(server.requests()[1].target, "/v1/watch?prefix=a");
+    EXPECT_EQ(server.requests()[1].target, "/v1/watch?prefix=a&heartbeat=1s");
     EXPECT_EQ(server.requests()[1].headers.at("last-event-id"), "5.c1a2b3c4");
 }
 
@@ -148,7 +224,7 @@ TEST_F(Watch, BeginsWhereItIsToldOrNotAtAll) {
 
     EXPECT_EQ(ran.code, exit_error);
     EXPECT_THAT(ran.err, HasSubstr("other-cluster"));
-    EXPECT_EQ(server.requests()[0].target, "/v1/watch?prefix=a&since=9000.0badcafe");
+    EXPECT_EQ(server.requests()[0].target, "/v1/watch?prefix=a&since=9000.0badcafe&heartbeat=1s");
     EXPECT_EQ(run({"watch", "a", "--since", "x"}, {server.endpoint()}).code, exit_usage);
 }
 
@@ -182,7 +258,7 @@ TEST_F(Watch, ShowsChangesOfTheMembers) {
     const auto ran = run({"watch", "--members", "--count", "1"}, {server.endpoint()});
 
     EXPECT_EQ(ran.out, "7  member  n4  added, learner, effective at slot 519\n");
-    EXPECT_EQ(server.requests()[0].target, "/v1/watch?members=true");
+    EXPECT_EQ(server.requests()[0].target, "/v1/watch?members=true&heartbeat=1s");
 }
 
 std::string there(int revision, const std::string& key, const std::string& value) {
@@ -211,7 +287,7 @@ TEST_F(Watch, ShowsFirstWhatIsThere) {
         ran.out,
         "9  existing  a  x\n2  existing  b  y\n4  existing  l  acquired by s1, fencing token 4\n"
         "10  delete  a\n11  put  b  z\n");
-    EXPECT_EQ(server.requests()[0].target, "/v1/watch?prefix=&locks=&snapshot=true");
+    EXPECT_EQ(server.requests()[0].target, "/v1/watch?prefix=&locks=&snapshot=true&heartbeat=1s");
     EXPECT_EQ(run({"watch", "", "--snapshot", "--since", "3"}, {server.endpoint()}).code,
               exit_usage);
     EXPECT_THAT(run({"watch", "", "--locks", "", "--snapshot", "--count", "5", "-o", "jsonl"},
@@ -258,7 +334,7 @@ TEST_F(Watch, BeginsAnewWhenTheSnapshotBehindAResetBreaks) {
 
     EXPECT_EQ(ran.out,
               "1  existing  a  x\n80  existing  b  y\n81  existing  c  z\n91  delete  a\n");
-    EXPECT_EQ(server.requests().at(2).target, "/v1/watch?prefix=&snapshot=true");
+    EXPECT_EQ(server.requests().at(2).target, "/v1/watch?prefix=&snapshot=true&heartbeat=1s");
 }
 
 TEST_F(Watch, ShowsBehindAResetWhatChangedAndWhatWentMeanwhile) {
