@@ -268,12 +268,15 @@ func (a *acquisition) awaitLock(ctx context.Context, s *Session, claim *claim, t
 	for ctx.Err() == nil {
 		s.mutex.Lock()
 		if !s.isOver() && s.age() < s.jeopardyAt() {
-			claim.lock = newLock(s, a.names, token, a.lockConfig)
+			claim.lock = newHold(s, a.names, token, a.lockConfig)
 		}
-		lock, changed := claim.lock, s.changed
+		held, changed := claim.lock, s.changed
 		s.mutex.Unlock()
-		if lock != nil || s.isOver() || time.Until(end) <= 0 {
-			return lock, nil
+		if held != nil {
+			return newLock(held), nil
+		}
+		if s.isOver() || time.Until(end) <= 0 {
+			return nil, nil
 		}
 		pause(ctx, time.Until(end), changed)
 	}
@@ -331,7 +334,7 @@ func (a *acquisition) request(s *Session, wait string) (*request, error) {
 		body["session"] = s.id
 	} else {
 		times.Set("ttl", milliseconds(a.ttl))
-		body["session_name"] = sessionName()
+		body["session_name"] = a.sessionName()
 		if a.lockDelay != 0 {
 			body["lock_delay"] = milliseconds(a.lockDelay)
 		}
@@ -401,22 +404,17 @@ func (a *acquisition) describeObstacle() string {
 	return asError(a.refusal).Code + ": " + asError(a.refusal).Detail
 }
 
-type holder struct {
-	Session     string
-	SessionName string `json:"session_name"`
-}
-
 // holders returns the first lock that is held now, and its holders. If the cluster does not respond, it takes
 // them from the last error.
-func (a *acquisition) holders() (string, []holder) {
+func (a *acquisition) holders() (string, []Contender) {
 	var then struct {
 		Lock    string
-		Holders []holder
+		Holders []Contender
 	}
 	_ = json.Unmarshal(asError(a.refusal).Problem, &then) // Not every error has a response body.
 	refused, end := either(then.Lock, a.names[0]), time.Now().Add(time.Second/2)
 	for _, name := range append([]string{refused}, a.names...) {
-		var now struct{ Holders []holder }
+		var now struct{ Holders []Contender }
 		r := newRequest("GET", "/v1/locks/"+quote(name))
 		if a.client.members.callJSON(context.Background(), r, time.Until(end), time.Second/4, &now) != nil {
 			return refused, then.Holders

@@ -11,9 +11,9 @@ import (
 	"context"
 	"errors"
 	"log"
+	"os"
 	"sync/atomic"
 	"time"
-	"unicode/utf8"
 )
 
 // Settings configures a Client. All fields are optional.
@@ -30,26 +30,59 @@ type Settings struct {
 	Log *log.Logger
 }
 
+// A ClientOption configures NewWithOptions.
+type ClientOption func(*clientConfig)
+
+type clientConfig struct {
+	author, sessionName string
+	getenv              func(string) string
+}
+
+// DefaultAuthor sets the author of every write that has no Author option.
+func DefaultAuthor(author string) ClientOption { return func(c *clientConfig) { c.author = author } }
+
+// DefaultSessionName sets the name of every session that has no SessionName option. Otherwise it is HOST:PID.
+func DefaultSessionName(name string) ClientOption {
+	return func(c *clientConfig) { c.sessionName = name }
+}
+
+// IgnoreEnvironment makes the client ignore the GAVEL_ variables.
+func IgnoreEnvironment() ClientOption {
+	return func(c *clientConfig) { c.getenv = func(string) string { return "" } }
+}
+
 // A Client talks to one cluster. It is safe for concurrent use.
 type Client struct {
 	members   *members
 	sequencer *sequencer
 	clock     func() time.Duration
 	log       *log.Logger
+	defaults  clientConfig
 
-	hasWarnedOfTTL atomic.Bool
+	hasWarnedOfTTL     atomic.Bool
+	hasWarnedOfCutList atomic.Bool
 	// oldClusterUntil is the clock time until which the cluster counts as too old to open a session within an
 	// acquire.
 	oldClusterUntil atomic.Pointer[time.Duration]
 }
 
 // New validates the settings and returns a Client. It does not contact the cluster.
-func New(settings Settings) (*Client, error) {
-	members, err := newMembers(settings)
+func New(settings Settings) (*Client, error) { return NewWithOptions(settings) }
+
+// NewWithOptions is New with options.
+func NewWithOptions(settings Settings, options ...ClientOption) (*Client, error) {
+	config := clientConfig{getenv: os.Getenv}
+	for _, option := range options {
+		option(&config)
+	}
+	if err := checkNote("author", config.author); err != nil {
+		return nil, err
+	}
+	members, err := newMembers(settings, config.getenv)
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{members: members, clock: settings.Clock, log: settings.Log}
+	c := &Client{members: members, clock: settings.Clock, log: settings.Log, defaults: config}
 	c.sequencer = &sequencer{client: c}
 	if c.clock == nil {
 		c.clock = suspendAwareClock()
@@ -60,7 +93,7 @@ func New(settings Settings) (*Client, error) {
 	return c, nil
 }
 
-// Close closes idle connections. Locks stay held.
+// Close closes idle connections. Locks stay held, and watches, caches and registrations continue.
 func (c *Client) Close() { c.members.idle.close() }
 
 // Work is a function that runs under a lock. Its context is cancelled when the lock is lost.
@@ -90,53 +123,17 @@ func (c *Client) Acquire(ctx context.Context, name string, options ...LockOption
 
 // AcquireAll is Acquire for several locks, which are granted atomically with one fencing token.
 func (c *Client) AcquireAll(ctx context.Context, names []string, options ...LockOption) (*Lock, error) {
-	config, err := newLockConfig(options)
+	config, err := c.newLockConfig(options)
 	if err != nil {
 		return nil, err
 	}
 	return c.acquire(ctx, names, config)
 }
 
-// Lead is WithLock for leader election. The key called name holds value for the leader's term.
-func (c *Client) Lead(ctx context.Context, name, value string, work Work, options ...LockOption) error {
-	lock, err := c.AcquireLead(ctx, name, value, options...)
-	if err != nil {
-		return err
-	}
-	return runWithLock(ctx, lock, work)
-}
-
-// AcquireLead is Acquire for leader election.
-func (c *Client) AcquireLead(ctx context.Context, name, value string, options ...LockOption) (*Lock, error) {
-	config, err := newLockConfig(options)
-	if err != nil {
-		return nil, err
-	}
-	if config.session != nil || config.shared || config.limit != nil {
-		return nil, badArgument("an election cannot use a shared lock or an existing session")
-	}
-	lock, err := c.acquire(ctx, []string{name}, config)
-	if err != nil {
-		return nil, err
-	}
-	how := []WriteOption{Guard(lock), Ephemeral(lock.session)}
-	if utf8.ValidString(value) {
-		how = append(how, ContentType("text/plain; charset=utf-8"))
-	}
-	if _, err = c.Put(ctx, name, []byte(value), how...); err == nil {
-		err = lock.Check()
-	}
-	if err != nil {
-		lock.Release()
-		return nil, err
-	}
-	return lock, nil
-}
-
 // OpenSession opens a session for ephemeral keys, or for many locks to share. The caller must close it;
 // cancelling ctx only stops the request that opens it.
 func (c *Client) OpenSession(ctx context.Context, options ...SessionOption) (*Session, error) {
-	config := sessionConfig{ttl: defaultTTL}
+	config := c.newSessionConfig()
 	for _, option := range options {
 		option(&config)
 	}

@@ -18,31 +18,33 @@ import (
 // A connection carries one request at a time. An http.Transport is unsuitable: it retries requests invisibly,
 // so a release could mistake its own first attempt for a loss, and it keeps goroutines running.
 type connection struct {
-	conn      net.Conn
-	reader    *bufio.Reader
-	host      string
-	idleSince time.Time
+	conn        net.Conn
+	reader      *bufio.Reader
+	host        string
+	idleSince   time.Time
+	certificate string // The client presented this.
 }
 
-func connect(ctx context.Context, to endpoint, files credentials, limit time.Duration) (*connection, error) {
+func connect(ctx context.Context, to endpoint, files *tlsFiles, limit time.Duration) (*connection, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	network, host, dial := "tcp", to.address, (&net.Dialer{}).DialContext
+	var certificate string
 	switch to.scheme {
 	case "unix":
 		network, host = "unix", to.host
 	case "https":
-		config, err := files.tls(to.host)
+		config, pair, err := files.config(to.host)
 		if err != nil {
-			return nil, &Error{Code: "bad-file", Detail: err.Error(), cause: err}
+			return nil, err
 		}
-		dial = (&tls.Dialer{Config: config}).DialContext
+		dial, certificate = (&tls.Dialer{Config: config}).DialContext, leafOf(pair)
 	}
 	conn, err := dial(ctx, network, to.address)
 	if err != nil {
 		return nil, err
 	}
-	return &connection{conn: conn, reader: bufio.NewReader(conn), host: host}, nil
+	return &connection{conn: conn, reader: bufio.NewReader(conn), host: host, certificate: certificate}, nil
 }
 
 // close skips the TLS shutdown alert, which could block on a member that does not read.
@@ -83,7 +85,11 @@ func (c *connection) exchange(ctx context.Context, r *request, end time.Time) (_
 		isReusable = !<-wasClosed && isReusable
 	}()
 
-	limit := time.Until(end)
+	limit := r.silence
+	if limit == 0 {
+		limit = time.Until(end)
+	}
+	r.identity.certificate = c.certificate
 	if err := c.conn.SetDeadline(end); err != nil {
 		return nil, false, err
 	}

@@ -1,25 +1,44 @@
 package gavel
 
 import (
+	"context"
 	"crypto/tls"
-	"crypto/x509"
-	"encoding/binary"
-	"fmt"
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
-	"unicode/utf16"
+	"sync"
+	"sync/atomic"
+	"time"
 )
 
-// credentials holds file names. The files are read at each use, so they can be rotated while a lock is held.
-type credentials struct{ tokenFile, ca, cert, certKey string }
+// renewalTime is how long a call waits for new credentials after a member has rejected ones that had worked.
+const renewalTime = 3 * time.Second
 
-func credentialsOf(s Settings) credentials {
+// credentials holds the files that authenticate a client. They are read at each use, so they can be renewed at
+// any time.
+type credentials struct {
+	token     tokenFile
+	tls       tlsFiles
+	hasWorked atomic.Bool
+
+	mutex      sync.Mutex
+	rejected   identity
+	rejectedAt time.Time
+}
+
+// An identity is what a request presented to a member.
+type identity struct{ token, certificate string }
+
+func credentialsOf(s Settings, getenv func(string) string) *credentials {
 	if s.Cert == "" {
-		s.Cert, s.CertKey = os.Getenv("GAVEL_CERT"), either(s.CertKey, os.Getenv("GAVEL_CERT_KEY"))
+		s.Cert, s.CertKey = getenv("GAVEL_CERT"), either(s.CertKey, getenv("GAVEL_CERT_KEY"))
 	}
-	return credentials{absolute(either(s.TokenFile, os.Getenv("GAVEL_TOKEN_FILE"))),
-		absolute(either(s.CA, os.Getenv("GAVEL_CA"))), absolute(s.Cert), absolute(s.CertKey)}
+	return &credentials{
+		token: tokenFile{path: absolute(either(s.TokenFile, getenv("GAVEL_TOKEN_FILE")))},
+		tls: tlsFiles{ca: absolute(either(s.CA, getenv("GAVEL_CA"))), cert: absolute(s.Cert),
+			key: absolute(s.CertKey)},
+	}
 }
 
 // absolute resolves a path, because the files are read repeatedly and the program may change its directory.
@@ -30,62 +49,69 @@ func absolute(path string) string {
 	return path
 }
 
-func (c credentials) tls(host string) (*tls.Config, error) {
-	config := &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12}
-	if c.ca != "" {
-		text, err := os.ReadFile(c.ca)
-		if err != nil {
-			return nil, err
+// rejection returns the error for a 401 response. The error is transient if the files have been renewed.
+func (c *credentials) rejection(ctx context.Context, r *request, refusal *Error) error {
+	end := c.renewalEnd(r.identity)
+	for !c.differFrom(r.identity) {
+		if r.failsFast || !c.hasWorked.Load() || time.Until(end) <= 0 {
+			if r.identity.token != "" && !tokenForm.MatchString(r.identity.token) {
+				return badFile(c.token.path, errors.New("does not contain a token of the form gavel_ID_SECRET"))
+			}
+			return refusal
 		}
-		config.RootCAs = x509.NewCertPool()
-		if !config.RootCAs.AppendCertsFromPEM(text) {
-			return nil, fmt.Errorf("%s contains no certificate", c.ca)
-		}
-	}
-	if c.cert != "" {
-		key := strings.TrimSuffix(c.cert, filepath.Ext(c.cert)) + ".key"
-		if !exists(key) {
-			key = c.cert
-		}
-		pair, err := tls.LoadX509KeyPair(c.cert, either(c.certKey, key))
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", c.cert, err)
-		}
-		// Config.Certificates would withhold a certificate from another CA, and the member could not report
-		// what is wrong.
-		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			return &pair, nil
+		if err := pause(ctx, firstPause, nil); err != nil {
+			return err
 		}
 	}
-	return config, nil
+	refusal.kind = ErrUnavailable
+	return refusal
 }
 
-func (c credentials) token() (string, error) {
-	saved, err := os.ReadFile(c.tokenFile)
+// renewalEnd counts from the first rejection, so that consecutive calls do not each wait again.
+func (c *credentials) renewalEnd(rejected identity) time.Time {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	if c.rejected != rejected {
+		c.rejected, c.rejectedAt = rejected, time.Now()
+	}
+	return c.rejectedAt.Add(renewalTime)
+}
+
+// differFrom ignores errors, because a file that was used once always has last good contents.
+func (c *credentials) differFrom(used identity) bool {
+	var current identity
+	current.token, _ = c.token.read()
+	if used.certificate != "" {
+		pair, _ := c.tls.keyPair()
+		current.certificate = leafOf(pair)
+	}
+	return current != used
+}
+
+func leafOf(pair *tls.Certificate) string {
+	if pair == nil {
+		return ""
+	}
+	return string(pair.Certificate[0])
+}
+
+// readCredentialFile returns the text of a file that must not be empty.
+func readCredentialFile(path string) (string, error) {
+	saved, err := os.ReadFile(path)
 	if err != nil {
-		return "", &Error{Code: "bad-file", Detail: err.Error(), cause: err}
+		return "", badFile(path, err)
 	}
-	token := strings.TrimSpace(decodeText(saved))
-	if strings.IndexFunc(token, func(r rune) bool { return r < ' ' || r > '~' }) >= 0 {
-		return "", failure(nil, "bad-file", "%s must contain only an access token, on one line", c.tokenFile)
+	text := decodeText(saved)
+	if text == "" {
+		return "", badFile(path, errors.New("is empty"))
 	}
-	return token, nil
+	return text, nil
 }
 
-// decodeText accepts byte order marks and UTF-16, because editors and shells on Windows write them.
-func decodeText(saved []byte) string {
-	var order binary.ByteOrder
-	switch text := string(saved); {
-	case strings.HasPrefix(text, "\xff\xfe"):
-		order = binary.LittleEndian
-	case strings.HasPrefix(text, "\xfe\xff"):
-		order = binary.BigEndian
-	default:
-		return strings.TrimPrefix(text, "\ufeff")
+func badFile(path string, cause error) error {
+	detail := path + " " + cause.Error()
+	if unreadable := (*fs.PathError)(nil); errors.As(cause, &unreadable) {
+		detail = path + " cannot be read: " + unreadable.Err.Error()
 	}
-	var units []uint16
-	for rest := saved[2:]; len(rest) >= 2; rest = rest[2:] {
-		units = append(units, order.Uint16(rest))
-	}
-	return string(utf16.Decode(units))
+	return &Error{Code: "bad-file", Detail: detail, cause: cause}
 }

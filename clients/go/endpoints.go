@@ -16,16 +16,16 @@ type endpoint struct {
 	address string // This is HOST:PORT, or the path of a Unix socket.
 }
 
-func endpointsOf(texts []string, hasTLS bool) ([]endpoint, error) {
+func endpointsOf(texts []string, hasTLS bool, getenv func(string) string) ([]endpoint, error) {
 	if texts == nil {
-		if os.Getenv("GAVEL_CLUSTER") != "" {
+		if getenv("GAVEL_CLUSTER") != "" {
 			return nil, badArgument("client libraries do not support GAVEL_CLUSTER: pass the endpoints")
 		}
 		own := "127.0.0.1"
 		if !hasTLS && exists(ownSocket) {
 			own = "unix:" + ownSocket
 		}
-		texts = strings.Split(either(os.Getenv("GAVEL_ENDPOINTS"), own), ",")
+		texts = strings.Split(either(getenv("GAVEL_ENDPOINTS"), own), ",")
 	}
 	var endpoints []endpoint
 	for _, text := range texts {

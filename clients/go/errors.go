@@ -3,15 +3,18 @@ package gavel
 import (
 	"errors"
 	"fmt"
+	"io"
+	"net"
+	"os"
 )
 
 // Use errors.Is to test an Error for these kinds.
 var (
-	// ErrLost means that the lock was lost: another client may hold it now, or soon.
+	// ErrLost means that a lock or a session was lost: another client may hold the lock now, or soon.
 	ErrLost = errors.New("gavel: lock lost")
 	// ErrTimeout means that the timeout expired while the lock was held. The message names the holder.
 	ErrTimeout = errors.New("gavel: timed out waiting for the lock")
-	// ErrUnavailable means that no member completed the request in time. A write may have been applied.
+	// ErrUnavailable means that no member completed the request in time. A write that was sent may have been applied.
 	ErrUnavailable = errors.New("gavel: cluster unavailable")
 	// ErrConflict means that the precondition of a write failed.
 	ErrConflict = errors.New("gavel: precondition failed")
@@ -28,8 +31,10 @@ type Error struct {
 
 	kind  error
 	cause error
+	rank  failureRank // This applies only if Status is 0.
 }
 
+// Error returns the code and the detail.
 func (e *Error) Error() string { return "gavel: " + e.Code + ": " + e.Detail }
 
 // Is reports whether the error is of the given kind.
@@ -51,4 +56,45 @@ func asError(err error) *Error {
 	parts := &Error{}
 	errors.As(err, &parts)
 	return parts
+}
+
+// A failureRank orders the failures of attempts by how much they tell the user.
+type failureRank int
+
+const (
+	rankSilence       failureRank = iota - 2
+	rankBrokenLink                // The connection was refused, reset or closed.
+	rankMisconfigured             // TLS or DNS failed, or the server is not a member.
+	rankMemberError
+)
+
+func unreachable(to endpoint, cause error) *Error {
+	result := failure(ErrUnavailable, "unreachable", "%s: %v", to.text, cause)
+	var network net.Error
+	var system *os.SyscallError
+	switch {
+	case errors.As(cause, &network) && network.Timeout():
+		result.rank = rankSilence
+	case errors.As(cause, &system), errors.Is(cause, io.EOF), errors.Is(cause, io.ErrUnexpectedEOF),
+		errors.Is(cause, net.ErrClosed):
+		result.rank = rankBrokenLink
+	}
+	return result
+}
+
+func (e *Error) isSilence() bool { return e.rank == rankSilence }
+
+func rankOf(err error) failureRank {
+	if asError(err).Status != 0 {
+		return rankMemberError
+	}
+	return asError(err).rank
+}
+
+// moreInformative prefers the later of two equal failures. The earlier one may be nil.
+func moreInformative(earlier, later error) error {
+	if earlier != nil && rankOf(earlier) > rankOf(later) {
+		return earlier
+	}
+	return later
 }

@@ -6,7 +6,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"time"
+	"unicode"
+	"unicode/utf8"
 )
 
 const octetStream = "application/octet-stream"
@@ -24,12 +25,13 @@ type Entry struct {
 type WriteOption func(*writeConfig)
 
 type writeConfig struct {
-	ifRevision  *int64
-	guard       *Lock
-	session     *Session
-	contentType string
-	recursive   bool
-	hasNil      bool // Guard or Ephemeral was given nil, and would otherwise have no effect.
+	ifRevision     *int64
+	guard          *Lock
+	session        *Session
+	contentType    string
+	recursive      bool
+	author, reason string
+	hasNil         bool // Guard or Ephemeral was given nil, and would otherwise have no effect.
 }
 
 // IfRevision makes Put or Delete return ErrConflict unless the key is at that revision.
@@ -52,6 +54,20 @@ func ContentType(name string) WriteOption { return func(w *writeConfig) { w.cont
 // Recursive makes a delete also remove all keys below the key.
 func Recursive() WriteOption { return func(w *writeConfig) { w.recursive = true } }
 
+// Author records who made a write in the key's history. The cluster does not verify it.
+func Author(author string) WriteOption { return func(w *writeConfig) { w.author = author } }
+
+// Reason records why a write was made in the key's history.
+func Reason(reason string) WriteOption { return func(w *writeConfig) { w.reason = reason } }
+
+// checkNote validates a text that is sent in a header.
+func checkNote(what, text string) error {
+	if !utf8.ValidString(text) || strings.IndexFunc(text, unicode.IsControl) >= 0 {
+		return badArgument("the %s must be UTF-8 without line breaks or other control characters", what)
+	}
+	return nil
+}
+
 func newWriteConfig(options []WriteOption) (w writeConfig) {
 	for _, option := range options {
 		option(&w)
@@ -67,6 +83,10 @@ func (c *Client) get(ctx context.Context, key, query string) (Entry, error) {
 	if err != nil {
 		return Entry{}, err
 	}
+	return entryOf(key, got)
+}
+
+func entryOf(key string, got *response) (Entry, error) {
 	revision, badRevision := strconv.ParseInt(strings.Trim(got.header.Get("ETag"), `W/"`), 10, 64)
 	version, badVersion := strconv.ParseInt(got.header.Get("Gavel-Version"), 10, 64)
 	if badRevision != nil || badVersion != nil {
@@ -76,10 +96,14 @@ func (c *Client) get(ctx context.Context, key, query string) (Entry, error) {
 }
 
 // Put stores a value and returns the revision. Like every write, it is applied at most once despite retries.
+// If the Guard is an election and the key is its name, the key stays tied to the leader's session.
 func (c *Client) Put(ctx context.Context, key string, value []byte, options ...WriteOption) (int64, error) {
 	w, r := newWriteConfig(options), newRequest("PUT", "/v1/config/"+quote(key))
 	if w.recursive {
 		return 0, badArgument("Put does not accept Recursive")
+	}
+	if w.session == nil && w.guard != nil && w.guard.isElection && w.guard.names[0] == key {
+		w.session = w.guard.session
 	}
 	if w.session != nil {
 		r.target += "?session=" + w.session.id
@@ -110,7 +134,10 @@ func (c *Client) Delete(ctx context.Context, key string, options ...WriteOption)
 // Entries iterates over the keys with a prefix, at a single revision. The iteration stops after an error.
 func (c *Client) Entries(ctx context.Context, prefix string) func(yield func(Entry, error) bool) {
 	return func(yield func(Entry, error) bool) {
-		err := c.pages(ctx, prefix, usualPatience, func(p page) bool {
+		fetch := func(target string) (*response, error) {
+			return c.members.call(ctx, newRequest("GET", target), usualPatience, usualAttempt)
+		}
+		err := forEachPage(prefix, fetch, func(p page) bool {
 			for _, entry := range p.Items {
 				if !yield(entry, nil) {
 					return false
@@ -130,11 +157,15 @@ type page struct {
 	NextCursor string `json:"next_cursor"`
 }
 
-func (c *Client) pages(ctx context.Context, prefix string, patience time.Duration, take func(page) bool) error {
+func forEachPage(prefix string, fetch func(target string) (*response, error), take func(page) bool) error {
 	first := "/v1/config?prefix=" + quote(prefix) + "&values=base64&limit=500"
 	for target := first; ; {
 		var p page
-		if err := c.members.callJSON(ctx, newRequest("GET", target), patience, usualAttempt, &p); err != nil {
+		got, err := fetch(target)
+		if err == nil {
+			err = got.decode(&p)
+		}
+		if err != nil {
 			return err
 		}
 		if !take(p) || p.NextCursor == "" {
@@ -147,6 +178,14 @@ func (c *Client) pages(ctx context.Context, prefix string, patience time.Duratio
 func (c *Client) write(ctx context.Context, r *request, w writeConfig, into any) error {
 	if w.hasNil {
 		return badArgument("Guard and Ephemeral require a non-nil argument")
+	}
+	for name, text := range map[string]string{"author": either(w.author, c.defaults.author), "reason": w.reason} {
+		if err := checkNote(name, text); err != nil {
+			return err
+		}
+		if text != "" {
+			r.header.Set("Gavel-"+name, text)
+		}
 	}
 	if w.ifRevision != nil && *w.ifRevision == 0 {
 		r.header.Set("If-None-Match", "*")

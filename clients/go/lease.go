@@ -23,13 +23,15 @@ func (s *Session) timeUntil(age time.Duration) time.Duration {
 	return age - s.age()
 }
 
-// checkExpiry marks the locks as lost if the lease is too old. It runs before every read or renewal of the
-// lease, so an unobserved loss still counts. The caller must hold the mutex.
+// checkExpiry marks the session and its locks as lost if the lease is too old. It runs before every read or
+// renewal of the lease, so an unobserved loss still counts. The caller must hold the mutex.
 func (s *Session) checkExpiry() (age time.Duration) {
 	if age = s.age(); age >= s.lostAt() {
+		why := fmt.Sprintf("no keep-alive was confirmed for %.1f s", age.Seconds())
+		s.lose(why)
 		for _, each := range s.claims {
 			if each.lock != nil {
-				each.lock.lose(fmt.Sprintf("no keep-alive was confirmed for %.1f s", age.Seconds()), age)
+				each.lock.lose(why, age)
 			}
 		}
 	}
@@ -45,7 +47,7 @@ func (s *Session) keepAlive(ctx context.Context) {
 			// A timer does not advance while the machine is suspended.
 			pause(ctx, shorter(left, time.Second), nil)
 		} else if err := s.renew(ctx, own); asError(err).Code == "session-not-found" {
-			s.end("the session expired or was closed, or an administrator requested the lock")
+			s.expire()
 		} else if err != nil {
 			pause(ctx, shorter(s.ttl/60, time.Second/2), nil)
 		}
@@ -59,6 +61,13 @@ type renewal struct {
 	}
 	HeldCount int `json:"held_count"`
 	Revision  int64
+}
+
+func (r renewal) isCut() bool { return len(r.Held) < r.HeldCount }
+
+// covers reports whether the list would include the lock if it were held. The list is sorted.
+func (r renewal) covers(name string) bool {
+	return !r.isCut() || len(r.Held) > 0 && name <= r.Held[len(r.Held)-1].Name
 }
 
 func (s *Session) renew(ctx context.Context, own *members) error {
@@ -94,13 +103,16 @@ func (s *Session) reconcile(ctx context.Context, renewed renewal) {
 			strays[each.Name], s.released[each.Name] = each.Token, each.Token
 		}
 	}
-	isWhole := len(held) == renewed.HeldCount
+	if renewed.isCut() && !s.client.hasWarnedOfCutList.Swap(true) {
+		go s.client.log.Printf("gavel: the member lists only %d of the %d locks of session %s, so a forced release "+
+			"may go unnoticed; upgrade the cluster", len(held), renewed.HeldCount, s.id)
+	}
 	for name, each := range s.claims {
 		if each.lock == nil {
 			if held[name] != 0 {
 				each.retry() // The member at which it waits may have stalled.
 			}
-		} else if isWhole && renewed.Revision >= each.lock.token && held[name] != each.lock.token {
+		} else if renewed.covers(name) && renewed.Revision >= each.lock.token && held[name] != each.lock.token {
 			each.lock.lose(name+" was revoked", s.age())
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"runtime"
 	"strings"
 	"sync"
 	"time"
@@ -14,13 +15,26 @@ import (
 const ExitLockLost = 122
 
 // A Lock is held until Release is called. It is safe for concurrent use.
+// The client logs a warning if a held Lock is garbage collected.
 type Lock struct {
-	names       []string
-	token       int64
-	session     *Session
+	lockFacts // This copy keeps the accessors working on a zero Lock, which tests use as a placeholder.
+	*hold
+}
+
+// lockFacts never change.
+type lockFacts struct {
+	names   []string
+	token   int64
+	session *Session
+	lost    chan struct{}
+}
+
+// A hold is the state of a Lock. The session refers only to this, so the Lock itself can become unreachable.
+type hold struct {
+	lockFacts
 	exitsOnLoss bool
+	isElection  bool
 	endsAt      time.Time
-	lost        chan struct{}
 	releasing   sync.Once
 
 	// The session's mutex guards these fields.
@@ -30,10 +44,21 @@ type Lock struct {
 	contexts   map[context.Context]func(cause error)
 }
 
-// newLock creates a held lock. The caller must hold the session's mutex.
-func newLock(s *Session, names []string, token int64, w lockConfig) *Lock {
-	l := &Lock{names: names, token: token, session: s, exitsOnLoss: w.exitsOnLoss,
-		endsAt: time.Now().Add(w.holdAtMost), lost: make(chan struct{}), contexts: map[context.Context]func(error){}}
+func newLock(h *hold) *Lock {
+	l := &Lock{h.lockFacts, h}
+	runtime.SetFinalizer(l, func(l *Lock) {
+		if l.Check() == nil {
+			go l.session.client.log.Printf("gavel: %s is still held, but no reference is left to release it",
+				strings.Join(l.names, ", "))
+		}
+	})
+	return l
+}
+
+// newHold creates a held lock. The caller must hold the session's mutex.
+func newHold(s *Session, names []string, token int64, w lockConfig) *hold {
+	l := &hold{lockFacts: lockFacts{names, token, s, make(chan struct{})}, exitsOnLoss: w.exitsOnLoss, isElection: w.isElection,
+		endsAt: time.Now().Add(w.holdAtMost), contexts: map[context.Context]func(error){}}
 	if w.holdAtMost < forever {
 		l.unlessReleased(w.holdAtMost, l.checkExpiry)
 	}
@@ -151,7 +176,7 @@ func (l *Lock) Guard() string {
 	return fmt.Sprintf("%s;token=%d;session=%s", quote(l.names[0]), l.token, l.session.id)
 }
 
-func (l *Lock) markRevoked(name string) {
+func (l *hold) markRevoked(name string) {
 	l.session.mutex.Lock()
 	defer l.session.mutex.Unlock()
 	l.lose(name+" was revoked", l.session.age())
@@ -159,7 +184,7 @@ func (l *Lock) markRevoked(name string) {
 
 // The caller of the following methods must hold the session's mutex.
 
-func (l *Lock) checkExpiry() {
+func (l *hold) checkExpiry() {
 	if l.isReleased {
 		return
 	}
@@ -170,19 +195,22 @@ func (l *Lock) checkExpiry() {
 }
 
 // lose marks the lock as lost. The age of the lease determines how long the work has to stop.
-func (l *Lock) lose(why string, age time.Duration) {
+func (l *hold) lose(why string, age time.Duration) {
 	if l.why != "" || l.isReleased {
 		return
 	}
 	l.why = why
 	if s := l.session; l.exitsOnLoss {
-		l.unlessReleased(s.exitAt()-longer(age, s.lostAt()), func() { os.Exit(ExitLockLost) })
+		l.unlessReleased(s.exitAt()-longer(age, s.lostAt()), func() {
+			killDescendants()
+			os.Exit(ExitLockLost)
+		})
 	}
 	l.endContexts(ErrLost)
 	close(l.lost)
 }
 
-func (l *Lock) unlessReleased(within time.Duration, act func()) {
+func (l *hold) unlessReleased(within time.Duration, act func()) {
 	l.timers = append(l.timers, time.AfterFunc(within, func() {
 		l.session.mutex.Lock()
 		defer l.session.mutex.Unlock()
@@ -192,12 +220,12 @@ func (l *Lock) unlessReleased(within time.Duration, act func()) {
 	}))
 }
 
-func (l *Lock) endContexts(cause error) {
+func (l *hold) endContexts(cause error) {
 	for _, cancel := range l.contexts {
 		cancel(cause)
 	}
 }
 
-func (l *Lock) loss() error {
+func (l *hold) loss() error {
 	return failure(ErrLost, "lock-lost", "%s: %s", strings.Join(l.names, ", "), either(l.why, "the lock was released"))
 }

@@ -153,6 +153,30 @@ func TestAStrayHoldThatIsReleasedWhileItIsGrantedAgainIsNotHandedOut(t *testing.
 	}
 }
 
+func TestOnlyAHeldLockThatIsUnreachableCausesAWarning(t *testing.T) {
+	m := newMock(t)
+	for _, name := range []string{"released", "kept", "dropped"} {
+		m.on("PUT /v1/locks/"+name, responds(201, `{"token":7,"session":"s1"}`))
+	}
+	acquire := func(name string) *Lock {
+		lock, err := m.Acquire(background, name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return lock
+	}
+	acquire("released").Release()
+	defer acquire("kept").Release()
+	defer acquire("dropped").Session().Close()
+	await(t, "the dropped lock is reported", func() bool {
+		runtime.GC()
+		return m.warnings.has("dropped")
+	})
+	if m.warnings.has("released") || m.warnings.has("kept") {
+		t.Fatal("another lock was reported")
+	}
+}
+
 func await(t *testing.T, what string, isSo func() bool) {
 	t.Helper()
 	for end := time.Now().Add(10 * time.Second); !isSo(); time.Sleep(5 * time.Millisecond) {

@@ -19,21 +19,21 @@ const (
 // at the next one.
 type members struct {
 	endpoints []endpoint
-	files     credentials
+	files     *credentials
 	current   atomic.Int32
 	// This is the highest Gavel-Revision received. A race may leave it lower, which is safe.
 	revision atomic.Int64
 	idle     pool
 }
 
-func newMembers(settings Settings) (*members, error) {
-	files := credentialsOf(settings)
-	endpoints, err := endpointsOf(settings.Endpoints, files.ca != "" || files.cert != "")
+func newMembers(settings Settings, getenv func(string) string) (*members, error) {
+	files := credentialsOf(settings, getenv)
+	endpoints, err := endpointsOf(settings.Endpoints, files.tls.ca != "" || files.tls.cert != "", getenv)
 	if err != nil {
 		return nil, err
 	}
 	for _, each := range endpoints {
-		if files.tokenFile != "" && !each.isPrivate() {
+		if files.token.path != "" && !each.isPrivate() {
 			return nil, badArgument("an access token requires an https://, unix: or loopback endpoint")
 		}
 	}
@@ -61,18 +61,15 @@ func (m *members) call(ctx context.Context, r *request, patience, limit time.Dur
 		for range m.endpoints {
 			got, err := m.attempt(ctx, r, longer(shorter(limit, time.Until(end)), firstPause))
 			if !errors.Is(err, ErrUnavailable) {
-				return got, err
+				return got, r.explain(err)
 			}
-			// An error from a member is more informative than a connection failure.
-			if asError(err).Status != 0 || asError(r.failure).Status == 0 {
-				r.failure = err
-			}
+			r.failure = moreInformative(r.failure, err)
 			if time.Until(end) <= 0 {
 				return nil, r.failure
 			}
 		}
 		if err := pause(ctx, shorter(rest, time.Until(end)), nil); err != nil {
-			return nil, err
+			return nil, r.explain(err)
 		}
 	}
 }
@@ -86,16 +83,16 @@ func (m *members) callJSON(ctx context.Context, r *request, patience, limit time
 	return got.decode(into)
 }
 
-// attempt sends the request to one member. After ErrUnavailable, the next attempt goes to another.
+// attempt sends the request to one member. After a failure of that member, the next attempt goes to another.
 func (m *members) attempt(ctx context.Context, r *request, limit time.Duration) (*response, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	if m.files.tokenFile != "" {
-		token, err := m.files.token()
-		if err != nil {
-			return nil, err
-		}
+	token, err := m.files.token.read()
+	if err != nil {
+		return nil, err
+	}
+	if r.identity.token = token; token != "" {
 		r.header.Set("Authorization", "Bearer "+token)
 	}
 	at := int(m.current.Load())
@@ -109,6 +106,16 @@ func (m *members) attempt(ctx context.Context, r *request, limit time.Duration) 
 			r.rejections++
 		}
 		err = got.refusal(m.endpoints[at])
+		status := asError(err).Status
+		if (status == 401 || status == 403) && r.identity.certificate != "" {
+			m.idle.close() // Only a new connection can present a renewed certificate.
+		}
+		if status == 401 {
+			return got, m.files.rejection(ctx, r, asError(err))
+		}
+		if err == nil || status != 0 {
+			m.files.hasWorked.Store(true)
+		}
 	case asError(err).Code == "bad-file":
 		return nil, err
 	case ctx.Err() != nil:
@@ -120,10 +127,10 @@ func (m *members) attempt(ctx context.Context, r *request, limit time.Duration) 
 		return nil, ctx.Err()
 	default:
 		m.idle.drop(at)
-		err = failure(ErrUnavailable, "unreachable", "%s: %v", m.endpoints[at].text, err)
+		err = unreachable(m.endpoints[at], err)
 	}
 	// A member without a leader sends no watch events.
-	if errors.Is(err, ErrUnavailable) || got.header.Get("Gavel-Leader") == "none" {
+	if errors.Is(err, ErrUnavailable) || got.lacksLeader() {
 		m.advance(at)
 	}
 	return got, err
@@ -143,7 +150,7 @@ func (m *members) exchange(ctx context.Context, at int, r *request, limit time.D
 		c = nil
 	}
 	if c == nil {
-		if c, err = connect(ctx, m.endpoints[at], m.files, shorter(limit, 2*time.Second)); err != nil {
+		if c, err = connect(ctx, m.endpoints[at], &m.files.tls, shorter(limit, longer(usualSilence, r.silence))); err != nil {
 			return nil, err
 		}
 	}

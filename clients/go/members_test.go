@@ -1,6 +1,8 @@
 package gavel
 
 import (
+	"context"
+	"errors"
 	"io"
 	"net/http"
 	"testing"
@@ -19,5 +21,28 @@ func TestAnAnswerThatTricklesOutlastsTheLimitOfAnAttempt(t *testing.T) {
 	got, err := m.members.attempt(background, newRequest("GET", "/slow"), time.Second)
 	if err != nil || len(got.body) != 15 {
 		t.Fatal(got, err)
+	}
+}
+
+func TestAnExpiredContextNamesAMisconfiguration(t *testing.T) {
+	m := newMock(t)
+	m.on("GET /v1/config/k", func(w http.ResponseWriter, _ *http.Request) { w.Header().Del("Gavel-Revision") }, hangs)
+	ctx, cancel := context.WithTimeout(background, time.Second)
+	defer cancel()
+	if _, err := m.Get(ctx, "k"); !errors.Is(err, context.DeadlineExceeded) || asError(err).Code != "http-200" {
+		t.Fatal(err)
+	}
+}
+
+func TestAFeedRaisesItsLimitOfSilenceForASlowLink(t *testing.T) {
+	m := newMock(t)
+	m.on("GET /slow", func(http.ResponseWriter, *http.Request) { time.Sleep(150 * time.Millisecond) })
+	f := m.newFeed("prefix", "", func(error, time.Duration) {})
+	defer f.close()
+	f.silence = 50 * time.Millisecond
+	ctx, cancel := context.WithTimeout(background, 10*time.Second)
+	defer cancel()
+	if _, err := f.get(ctx, "/slow"); err != nil {
+		t.Fatal(err)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"log"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -14,7 +15,8 @@ import (
 // A mock is a member that grants every lock. The tests in tests/e2e/clients use real members.
 type mock struct {
 	*Client
-	slept atomic.Int64
+	slept    atomic.Int64
+	warnings lockedBuffer
 
 	mutex    sync.Mutex
 	handlers map[string]http.HandlerFunc // The key is the method and the path.
@@ -36,6 +38,8 @@ func responds(status int, body string) http.HandlerFunc {
 
 func aborts(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }
 
+func hangs(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
+
 func newMock(t *testing.T) *mock {
 	for _, name := range []string{"GAVEL_TOKEN_FILE", "GAVEL_CA", "GAVEL_CERT"} {
 		t.Setenv(name, "")
@@ -49,7 +53,7 @@ func newMock(t *testing.T) *mock {
 	}}
 	server := httptest.NewServer(m)
 	t.Cleanup(server.Close)
-	client, err := New(Settings{Endpoints: []string{server.URL}, Log: log.New(io.Discard, "", 0),
+	client, err := New(Settings{Endpoints: []string{server.URL}, Log: log.New(&m.warnings, "", 0),
 		Clock: func() time.Duration { return time.Duration(m.slept.Load()) }})
 	if err != nil {
 		t.Fatal(err)
@@ -94,3 +98,20 @@ func (m *mock) times(route string) int {
 }
 
 func (m *mock) sleepThroughTheLease() { m.slept.Add(int64(defaultTTL)) }
+
+type lockedBuffer struct {
+	mutex sync.Mutex
+	text  strings.Builder
+}
+
+func (b *lockedBuffer) Write(line []byte) (int, error) {
+	b.mutex.Lock()
+	defer b.mutex.Unlock()
+	return b.text.Write(line)
+}
+
+func (b *lockedBuffer) has(words string) bool {
+	b.mutex.Lock()
+	defer b.mutex.Unlock()
+	return strings.Contains(b.text.String(), words)
+}

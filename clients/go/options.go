@@ -5,10 +5,13 @@ import "time"
 // A LockOption configures how a lock is acquired and held.
 type LockOption interface{ apply(*lockConfig) }
 
-// A SessionOption configures OpenSession, or the session that is opened for a single lock.
+// A SessionOption configures OpenSession, Register, or the session that is opened for a single lock.
 type SessionOption func(*sessionConfig)
 
-type sessionConfig struct{ ttl, lockDelay time.Duration }
+type sessionConfig struct {
+	ttl, lockDelay time.Duration
+	name           string
+}
 
 type lockConfig struct {
 	sessionConfig
@@ -19,6 +22,7 @@ type lockConfig struct {
 	limit            *int
 	metadata         map[string]any
 	exitsOnLoss      bool
+	isElection       bool
 	session          *Session
 }
 
@@ -37,6 +41,9 @@ func TTL(d time.Duration) SessionOption { return func(t *sessionConfig) { t.ttl 
 // LockDelay sets how long a lock stays unavailable after its holder's session expires.
 func LockDelay(d time.Duration) SessionOption { return func(t *sessionConfig) { t.lockDelay = d } }
 
+// SessionName sets the name that other clients see when they inspect the session or its locks.
+func SessionName(name string) SessionOption { return func(t *sessionConfig) { t.name = name } }
+
 // Timeout limits the wait for the lock. A timeout of 0 tries once without queueing.
 func Timeout(d time.Duration) LockOption { return lockOption(func(w *lockConfig) { w.timeout = d }) }
 
@@ -54,19 +61,24 @@ func HoldAtMost(d time.Duration) LockOption {
 	return lockOption(func(w *lockConfig) { w.holdAtMost = d })
 }
 
-// ExitOnLoss exits the process with ExitLockLost unless a lost lock is released in time.
+// ExitOnLoss exits the process with ExitLockLost unless a lost lock is released in time. On Linux, it
+// first kills the descendants of the process.
 func ExitOnLoss() LockOption { return lockOption(func(w *lockConfig) { w.exitsOnLoss = true }) }
 
 // InSession uses an existing session instead of a new one. A session cannot acquire the same name twice.
 func InSession(s *Session) LockOption { return lockOption(func(w *lockConfig) { w.session = s }) }
 
-func newLockConfig(options []LockOption) (lockConfig, error) {
-	w := lockConfig{sessionConfig: sessionConfig{ttl: defaultTTL}, timeout: forever, holdAtMost: forever}
+func (c *Client) newSessionConfig() sessionConfig {
+	return sessionConfig{ttl: defaultTTL, name: c.defaults.sessionName}
+}
+
+func (c *Client) newLockConfig(options []LockOption) (lockConfig, error) {
+	w := lockConfig{sessionConfig: c.newSessionConfig(), timeout: forever, holdAtMost: forever}
 	for _, option := range options {
 		option.apply(&w)
 	}
 	if w.session != nil && (w.hasSessionConfig || w.holdAtMost < forever) {
-		return w, badArgument("TTL, LockDelay and HoldAtMost cannot be used with an existing session")
+		return w, badArgument("TTL, LockDelay, SessionName and HoldAtMost cannot be used with an existing session")
 	}
 	if w.holdAtMost <= 0 {
 		return w, badArgument("HoldAtMost must be positive")

@@ -1,7 +1,9 @@
 package gavel
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -22,6 +24,9 @@ type request struct {
 	rejections     int           // This many attempts certainly were not executed.
 	failure        error         // This is the best error so far, in case the context ends the call.
 	took           time.Duration // This is the duration of the attempt that got a response.
+	identity       identity      // The latest attempt presented this.
+	silence        time.Duration // If set, this limits connecting, and each pause within the response.
+	failsFast      bool          // A 401 does not wait for renewed credentials, because the caller retries anyway.
 }
 
 type response struct {
@@ -45,6 +50,14 @@ func withJSON(method, target string, document object) (*request, error) {
 	return r, nil
 }
 
+// explain adds a misconfiguration to the error of an expired context, which alone would suggest a slow network.
+func (r *request) explain(err error) error {
+	if !errors.Is(err, context.DeadlineExceeded) || r.failure == nil || rankOf(r.failure) != rankMisconfigured {
+		return err
+	}
+	return &Error{Code: asError(r.failure).Code, Detail: asError(r.failure).Detail, cause: err}
+}
+
 var unescaping = strings.NewReplacer("+", "%20", "%2F", "/")
 
 // quote escapes a name for a path, a query or the Gavel-Lock header.
@@ -66,14 +79,18 @@ func (a *response) revision() int64 {
 	return revision
 }
 
+func (a *response) lacksLeader() bool { return a.header.Get("Gavel-Leader") == "none" }
+
 // isRejection reports whether the request certainly was not executed. Among the 5xx statuses, only a member's
 // own 503 guarantees that.
 func (a *response) isRejection() bool {
 	return a.status/100 == 4 || (a.status == 503 && a.header.Get("Gavel-Revision") != "")
 }
 
-func (a *response) decode(into any) error {
-	if err := json.Unmarshal(a.body, into); err != nil {
+func (a *response) decode(into any) error { return decodeJSON(a.body, into) }
+
+func decodeJSON(document []byte, into any) error {
+	if err := json.Unmarshal(document, into); err != nil {
 		return failure(nil, "bad-answer", "%v", err)
 	}
 	return nil

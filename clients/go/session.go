@@ -21,6 +21,7 @@ type Session struct {
 	ttl          time.Duration
 	isSingleLock bool
 	over         chan struct{}
+	lost         chan struct{}
 
 	stopKeepAlive context.CancelFunc
 	stopWatching  context.CancelFunc
@@ -31,6 +32,7 @@ type Session struct {
 
 	mutex     sync.Mutex // This guards the fields below, and the state of the session's locks.
 	confirmed stamp      // The last confirmed keep-alive was sent at this time.
+	why       string     // This says why the session was lost.
 	changed   chan struct{}
 	claims    map[string]*claim
 	released  map[string]int64 // The release of these tokens may still be in flight.
@@ -38,14 +40,17 @@ type Session struct {
 
 // A claim represents an acquire in progress, and later its lock.
 type claim struct {
-	lock      *Lock
+	lock      *hold
 	interrupt chan struct{}
 	// pendingReleases has the tokens that were being released when the acquire began. The session's own map is
 	// not enough, because a release may finish between the grant and the check.
 	pendingReleases map[string]int64
 }
 
-func sessionName() string {
+func (t sessionConfig) sessionName() string {
+	if t.name != "" {
+		return t.name
+	}
 	host, _ := os.Hostname()
 	return fmt.Sprintf("%.200s:%d", host, os.Getpid())
 }
@@ -62,7 +67,7 @@ func (t sessionConfig) request(isSingleLock bool) (*request, error) {
 	if err := t.validate(); err != nil {
 		return nil, err
 	}
-	return withJSON("POST", "/v1/sessions", object{"name": sessionName(),
+	return withJSON("POST", "/v1/sessions", object{"name": t.sessionName(),
 		"ttl": milliseconds(t.ttl), "lock_delay": milliseconds(t.lockDelay), "ends_with_locks": isSingleLock})
 }
 
@@ -106,8 +111,8 @@ func (c *Client) newSession(t sessionConfig, isSingleLock bool) *Session {
 	if t.ttl < 5*time.Second && !c.hasWarnedOfTTL.Swap(true) {
 		c.log.Printf("gavel: a TTL of %v may expire during a leader election", t.ttl)
 	}
-	return &Session{client: c, ttl: t.ttl, isSingleLock: isSingleLock, over: make(chan struct{}), confirmed: c.now(),
-		changed: make(chan struct{}), claims: map[string]*claim{}, released: map[string]int64{}}
+	return &Session{client: c, ttl: t.ttl, isSingleLock: isSingleLock, over: make(chan struct{}), lost: make(chan struct{}),
+		confirmed: c.now(), changed: make(chan struct{}), claims: map[string]*claim{}, released: map[string]int64{}}
 }
 
 func (s *Session) openingLimit(patience time.Duration) time.Duration {
@@ -130,6 +135,21 @@ func (s *Session) ID() string { return s.id }
 
 // Done returns a channel that is closed by Close, or when the cluster reports that the session is gone.
 func (s *Session) Done() <-chan struct{} { return s.over }
+
+// Lost returns a channel that is closed when the session is lost: the cluster reports that it is gone, or no
+// keep-alive was confirmed for three quarters of the TTL. Unlike Done, it does not need a response from the
+// cluster, and Close does not close it. A lost session stays lost, and must still be closed.
+func (s *Session) Lost() <-chan struct{} { return s.lost }
+
+// Check returns ErrLost if the session was lost or closed. It sends no request, so it is cheap.
+func (s *Session) Check() error {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	if s.checkExpiry(); s.why != "" || s.isOver() {
+		return failure(ErrLost, "session-lost", "session %s: %s", s.id, either(s.why, "the session was closed"))
+	}
+	return nil
+}
 
 // Close releases the session's locks and deletes its ephemeral keys. Its only error is ErrLost, if the
 // session was already gone. If no member responds in time, the session expires after its TTL.
@@ -180,18 +200,34 @@ func (s *Session) end(why string) {
 	s.notifyChange()
 }
 
+// lose marks the session as lost. The caller must hold the mutex.
+func (s *Session) lose(why string) {
+	if s.why != "" || s.isOver() {
+		return
+	}
+	s.why = why
+	close(s.lost)
+	if !s.isSingleLock { // The lock reports the loss of its own session.
+		go s.client.log.Printf("gavel: session %s was lost: %s", s.id, why)
+	}
+}
+
+// expire handles the report that the cluster no longer has the session.
+func (s *Session) expire() {
+	const why = "the session expired or was closed, or an administrator requested the lock"
+	s.mutex.Lock()
+	s.lose(why)
+	s.mutex.Unlock()
+	s.end(why)
+}
+
 // notifyChange wakes all waiters. The caller must hold the mutex.
 func (s *Session) notifyChange() {
 	close(s.changed)
 	s.changed = make(chan struct{})
 }
 
-func (c *claim) retry() {
-	select {
-	case c.interrupt <- struct{}{}:
-	default:
-	}
-}
+func (c *claim) retry() { signal(c.interrupt) }
 
 func (s *Session) claim(names []string) (*claim, error) {
 	s.mutex.Lock()

@@ -74,11 +74,11 @@ func withValue(key string, value []byte, contentType string) object {
 		"content_type": either(contentType, octetStream)}
 }
 
-// Transact runs a transaction. It accepts the option Guard. A failed condition is not an error.
+// Transact runs a transaction. It accepts the options Guard, Author and Reason. A failed condition is not an error.
 func (c *Client) Transact(ctx context.Context, t Transaction, options ...WriteOption) (Outcome, error) {
 	w := newWriteConfig(options)
-	if w != (writeConfig{guard: w.guard}) {
-		return Outcome{}, badArgument("Transact accepts only the Guard option")
+	if w != (writeConfig{guard: w.guard, author: w.author, reason: w.reason}) {
+		return Outcome{}, badArgument("Transact accepts only the options Guard, Author and Reason")
 	}
 	r, err := t.request()
 	if err != nil {

@@ -2,8 +2,6 @@ package gavel
 
 import (
 	"context"
-	"fmt"
-	"strings"
 	"time"
 )
 
@@ -32,101 +30,80 @@ type Change struct {
 //
 // Before Go 1.23, call the result with a function, which returns false to stop.
 func (c *Client) Watch(ctx context.Context, prefix, since string) func(yield func(Update, error) bool) {
+	return c.WatchWithOptions(ctx, prefix, since)
+}
+
+// A WatchOption configures WatchWithOptions or Observe.
+type WatchOption func(*contact)
+
+// OnContact sets a function that is called with false and the cause when no member has responded for 2 s, and
+// with true when one responds again. It runs on the goroutine that iterates.
+func OnContact(report func(connected bool, err error)) WatchOption {
+	return func(c *contact) { c.report = report }
+}
+
+// WatchWithOptions is Watch with options.
+func (c *Client) WatchWithOptions(ctx context.Context, prefix, since string, options ...WatchOption) func(yield func(Update, error) bool) {
 	return func(yield func(Update, error) bool) {
-		w := &watcher{client: c, prefix: prefix, position: since, reason: "start", yield: yield}
-		if err := w.run(ctx); err != nil {
+		f := c.newFeed("prefix", prefix, c.newContact(prefix, options).record)
+		defer f.close()
+		if err := watch(ctx, f, prefix, since, yield); err != nil {
 			yield(Update{}, err)
 		}
 	}
 }
 
-type watcher struct {
-	client           *Client
-	prefix           string
-	position, reason string // The reason explains the next snapshot, which is due when there is no position.
-	yield            func(Update, error) bool
-	isStopped        bool
-}
-
-type pollResponse struct {
-	Position string
-	Events   []struct {
-		Entry
-		Event string
-	}
-}
-
-func (w *watcher) run(ctx context.Context) error {
-	// The first poll has a time limit, so that a wrong address does not look like an idle watch.
-	_, err := w.poll(ctx, "", 0, usualPatience)
-	for err == nil && !w.isStopped {
-		if w.position == "" {
-			err = w.snapshot(ctx)
-		} else {
-			err = w.follow(ctx)
+func watch(ctx context.Context, f *feed, prefix, position string, yield func(Update, error) bool) error {
+	err := f.reach(ctx)
+	for reason := "start"; err == nil; {
+		var next batch
+		if position != "" {
+			next, err = f.poll(ctx, position, pollWait)
+		} else if next, err = f.snapshot(ctx, prefix); err == nil {
+			next.updates[0].Reset = reason
 		}
-		if gone := asError(err); gone.Status == 410 {
-			w.position, w.reason, err = "", gone.Code, nil
+		if isHistoryGone(err) {
+			position, reason, err = "", asError(err).Code, nil
+		} else if err == nil {
+			position = next.position
+			for _, update := range next.updates {
+				if !yield(update, nil) {
+					return nil
+				}
+			}
 		}
 	}
 	return err
 }
 
-func (w *watcher) snapshot(ctx context.Context) error {
-	now, err := w.poll(ctx, "", 0, forever)
-	if err != nil {
-		return err
+// outageTime is how long a request must have been retried before contact counts as lost.
+const outageTime = 2 * time.Second
+
+// A contact reports the beginning and the end of each outage of a watch.
+type contact struct {
+	client *Client
+	name   string
+	report func(connected bool, err error)
+	isLost bool
+}
+
+func (c *Client) newContact(name string, options []WatchOption) *contact {
+	result := &contact{client: c, name: name}
+	for _, option := range options {
+		option(result)
 	}
-	return w.client.pages(ctx, w.prefix, forever, func(p page) bool {
-		if p.NextCursor == "" {
-			w.position = now.positionOf(p.Revision)
-		}
-		update := Update{Reset: w.reason, Revision: p.Revision, Position: w.position}
-		w.reason = ""
-		for i := range p.Items {
-			update.Changes = append(update.Changes, Change{p.Items[i].Key, &p.Items[i]})
-		}
-		return w.emit(update)
-	})
+	return result
 }
 
-func (w *watcher) follow(ctx context.Context) error {
-	got, err := w.poll(ctx, "&since="+quote(w.position), longestWait-usualAttempt, forever)
-	if err != nil {
-		return err
+func (c *contact) record(err error, retriedFor time.Duration) {
+	isLost := err != nil
+	if isLost == c.isLost || isLost && retriedFor < outageTime {
+		return
 	}
-	w.position = got.Position
-	var changes []Change
-	for i := range got.Events {
-		event := &got.Events[i]
-		change := Change{Key: event.Key}
-		if event.Event == "put" {
-			change.Entry = &event.Entry
-		}
-		changes = append(changes, change)
-		if i+1 < len(got.Events) && got.Events[i+1].Revision == event.Revision {
-			continue
-		}
-		if !w.emit(Update{Revision: event.Revision, Changes: changes, Position: got.positionOf(event.Revision)}) {
-			break
-		}
-		changes = nil
+	if c.isLost = isLost; isLost {
+		c.client.log.Printf("gavel: the watch of %q has lost contact with the cluster, and keeps trying: %v", c.name, err)
 	}
-	return nil
-}
-
-func (w *watcher) emit(update Update) bool {
-	w.isStopped = !w.yield(update, nil)
-	return !w.isStopped
-}
-
-func (w *watcher) poll(ctx context.Context, more string, wait, patience time.Duration) (got pollResponse, err error) {
-	r := newRequest("GET", "/v1/watch?prefix="+quote(w.prefix)+"&values=base64&wait="+milliseconds(wait)+more)
-	err = w.client.members.callJSON(ctx, r, patience, wait+usualAttempt, &got)
-	return got, err
-}
-
-func (p pollResponse) positionOf(revision int64) string {
-	_, history, _ := strings.Cut(p.Position, ".")
-	return fmt.Sprintf("%d.%s", revision, history)
+	if c.report != nil {
+		c.report(!isLost, err)
+	}
 }

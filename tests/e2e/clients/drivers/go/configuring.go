@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os/exec"
 
 	gavel "gavel.invalid/gavel.git/clients/go"
 )
@@ -12,13 +13,45 @@ func shown(entry gavel.Entry) fields {
 	return fields{"key": entry.Key, "value": entry.Value, "content_type": entry.ContentType, "revision": entry.Revision}
 }
 
+func shownIfFound(entry gavel.Entry, err error) (fields, error) {
+	if errors.Is(err, gavel.ErrNotFound) {
+		return nil, nil
+	}
+	return fields{"entry": shown(entry)}, err
+}
+
+func shownChanges(changes []gavel.Change) []fields {
+	all := []fields{}
+	for _, each := range changes {
+		change := fields{"key": each.Key}
+		if each.Entry != nil {
+			change["value"] = each.Entry.Value
+		}
+		all = append(all, change)
+	}
+	return all
+}
+
+func (o order) history(ctx context.Context) (fields, error) {
+	history, err := client.History(ctx, o.Key, o.limit())
+	changes := []fields{}
+	for _, each := range history {
+		change := fields{"revision": each.Revision, "author": each.Author, "reason": each.Reason}
+		if each.Value != nil {
+			change["value"] = each.Value
+		}
+		changes = append(changes, change)
+	}
+	return fields{"changes": changes}, err
+}
+
 func (o order) writeOptions() []gavel.WriteOption {
-	options := []gavel.WriteOption{gavel.ContentType(o.ContentType)}
+	options := []gavel.WriteOption{gavel.ContentType(o.ContentType), gavel.Author(o.Author), gavel.Reason(o.Reason)}
 	if o.IfRevision != nil {
 		options = append(options, gavel.IfRevision(*o.IfRevision))
 	}
 	if o.Session != "" {
-		options = append(options, gavel.Ephemeral(o.session()))
+		options = append(options, gavel.Ephemeral(find[gavel.Session](o.Session)))
 	}
 	return options
 }
@@ -26,23 +59,36 @@ func (o order) writeOptions() []gavel.WriteOption {
 func (o order) obey(ctx context.Context) (fields, error) {
 	switch o.Do {
 	case "session":
-		s, err := client.OpenSession(ctx, gavel.TTL(seconds(*o.TTL)))
-		if err != nil {
-			return nil, err
-		}
-		sessions.Store(o.ID, s)
-		return fields{"session": s.ID()}, nil
+		return o.openSession(ctx)
 	case "sleep":
 		slept.Add(int64(seconds(o.Seconds)))
 		return nil, nil
-	case "get":
-		entry, err := client.Get(ctx, o.Key)
-		if errors.Is(err, gavel.ErrNotFound) {
-			return nil, nil
+	case "spawn":
+		child := exec.Command(o.Argv[0], o.Argv[1:]...)
+		if err := child.Start(); err != nil {
+			return nil, err
 		}
-		return fields{"entry": shown(entry)}, err
+		return fields{"pid": child.Process.Pid}, nil
+	case "inspect":
+		return o.inspect(ctx)
+	case "history":
+		return o.history(ctx)
+	case "read":
+		return o.read(), nil
+	case "await":
+		ctx, cancel := context.WithTimeout(ctx, seconds(*o.Timeout))
+		defer cancel()
+		return nil, find[gavel.Cache](o.Cache).WaitFor(ctx, o.Revision)
+	case "update":
+		return nil, find[gavel.Registration](o.Registration).Update(ctx, o.value())
+	case "proclaim":
+		return nil, find[gavel.Lock](o.Hold).Proclaim(ctx, o.Value)
+	case "leader":
+		return shownIfFound(client.Leader(ctx, o.Name))
+	case "get":
+		return shownIfFound(client.Get(ctx, o.Key))
 	case "put":
-		revision, err := client.Put(ctx, o.Key, o.Value, o.writeOptions()...)
+		revision, err := client.Put(ctx, o.Key, o.value(), o.writeOptions()...)
 		return fields{"revision": revision}, err
 	case "delete":
 		existed, err := client.Delete(ctx, o.Key, o.writeOptions()...)
@@ -58,7 +104,7 @@ func (o order) obey(ctx context.Context) (fields, error) {
 	case "swap":
 		get := gavel.OpGet(o.Key)
 		outcome, err := client.Transact(ctx, gavel.Transaction{If: []gavel.Condition{gavel.ValueIs(o.Key, o.Old)},
-			Then: []gavel.Operation{gavel.OpPut(o.Key, o.New), get}, Else: []gavel.Operation{get}})
+			Then: []gavel.Operation{gavel.OpPut(o.Key, o.New), get}, Else: []gavel.Operation{get}}, o.writeOptions()...)
 		result := fields{"succeeded": outcome.Succeeded, "entry": nil}
 		if entry, ok := outcome.Got[o.Key]; ok {
 			result["entry"] = shown(entry)
@@ -69,22 +115,15 @@ func (o order) obey(ctx context.Context) (fields, error) {
 }
 
 func (o order) watch(ctx context.Context) (last error) {
-	client.Watch(ctx, o.Prefix, o.Since)(func(update gavel.Update, err error) bool {
+	onContact := gavel.OnContact(func(connected bool, _ error) { o.tell("contact", fields{"connected": connected}) })
+	client.WatchWithOptions(ctx, o.Prefix, o.Since, onContact)(func(update gavel.Update, err error) bool {
 		if last = err; err != nil {
 			return false
 		}
 		if update.Reset != "" {
 			o.tell("reset", fields{"reason": update.Reset})
 		}
-		changes := []fields{}
-		for _, each := range update.Changes {
-			change := fields{"key": each.Key}
-			if each.Entry != nil {
-				change["value"] = each.Entry.Value
-			}
-			changes = append(changes, change)
-		}
-		told := fields{"number": update.Revision, "changes": changes}
+		told := fields{"number": update.Revision, "changes": shownChanges(update.Changes)}
 		if update.Position != "" {
 			told["position"] = update.Position
 		}

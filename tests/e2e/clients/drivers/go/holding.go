@@ -30,7 +30,7 @@ func (o order) lockOptions() (options []gavel.LockOption) {
 		options = append(options, gavel.ExitOnLoss())
 	}
 	if o.Session != "" {
-		options = append(options, gavel.InSession(o.session()))
+		options = append(options, gavel.InSession(find[gavel.Session](o.Session)))
 	}
 	return options
 }
@@ -43,6 +43,7 @@ func (o order) hold(ctx context.Context) error {
 }
 
 func (o order) withinBlock(ctx context.Context, lock *gavel.Lock) error {
+	opened.Store(o.ID, lock)
 	o.tell("held", fields{"token": lock.Token(), "session": lock.Session().ID()})
 	for ended := ctx.Done(); ; {
 		select {
@@ -86,4 +87,62 @@ func (o order) churn(ctx context.Context) error {
 		}, o.lockOptions()...)
 	}
 	return ctx.Err()
+}
+
+func (o order) openSession(ctx context.Context) (fields, error) {
+	options := []gavel.SessionOption{gavel.TTL(seconds(*o.TTL))}
+	if o.Name != "" {
+		options = append(options, gavel.SessionName(o.Name))
+	}
+	s, err := client.OpenSession(ctx, options...)
+	if err != nil {
+		return nil, err
+	}
+	opened.Store(o.ID, s)
+	go func() {
+		<-s.Lost()
+		o.tell("lost", nil)
+	}()
+	return fields{"session": s.ID()}, nil
+}
+
+func (o order) register(ctx context.Context) error {
+	isStored := make(chan struct{})
+	registration, err := client.Register(ctx, o.Key, o.value(), gavel.TTL(seconds(*o.TTL)),
+		gavel.OnRegistered(func(registered bool) {
+			<-isStored
+			o.tell("registered", fields{"registered": registered})
+		}))
+	if err != nil {
+		return err
+	}
+	defer registration.Close()
+	opened.Store(o.ID, registration)
+	close(isStored)
+	<-ctx.Done()
+	return nil
+}
+
+func (o order) observe(ctx context.Context) (last error) {
+	client.Observe(ctx, o.Name)(func(leader *gavel.Entry, err error) bool {
+		if last = err; leader != nil {
+			o.tell("leader", fields{"entry": shown(*leader)})
+		} else if err == nil {
+			o.tell("leader", nil)
+		}
+		return true
+	})
+	return last
+}
+
+func (o order) inspect(ctx context.Context) (fields, error) {
+	info, err := client.InspectLock(ctx, o.Name)
+	holders, waiters := []fields{}, []fields{}
+	for _, each := range info.Holders {
+		holders = append(holders, fields{"session": each.Session, "name": each.SessionName, "token": each.Token, "mode": each.Mode})
+	}
+	for _, each := range info.Waiters {
+		waiters = append(waiters, fields{"session": each.Session, "name": each.SessionName, "mode": each.Mode})
+	}
+	return fields{"holders": holders, "waiters": waiters, "holder_count": info.HolderCount, "queue_length": info.QueueLength}, err
 }

@@ -3,6 +3,7 @@ package main
 
 import (
 	"context"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"log"
@@ -19,8 +20,13 @@ type fields = map[string]any
 type order struct {
 	Do, ID                            string
 	Name, Key, Prefix, Since, Session string
-	Names                             []string
-	Value, Old, New                   []byte
+	Names, Argv                       []string
+	Author, Reason, File              string
+	Cache, Registration, Hold         string
+	Value                             string // This is in base64, except for proclaim.
+	Old, New                          []byte
+	Revision                          int64
+	Quiet, Digest                     bool
 	Seconds                           float64
 	TTL, Timeout                      *float64
 	Shared                            bool
@@ -36,40 +42,42 @@ type order struct {
 }
 
 var (
-	client   *gavel.Client
-	slept    atomic.Int64
-	sessions sync.Map
-	telling  sync.Mutex
-	errOwn   = errors.New("the block has failed")
+	client  *gavel.Client
+	slept   atomic.Int64
+	opened  sync.Map // This has the sessions, locks, caches and registrations, by the id of their order.
+	telling sync.Mutex
+	errOwn  = errors.New("the block has failed")
 )
 
 func main() {
 	began := time.Now()
-	var err error
-	client, err = gavel.New(gavel.Settings{Clock: func() time.Duration {
+	var unusable error
+	client, unusable = gavel.NewWithOptions(gavel.Settings{Clock: func() time.Duration {
 		return time.Since(began) + time.Duration(slept.Load())
-	}})
-	if err != nil {
-		log.Fatal(err)
-	}
+	}}, gavel.DefaultAuthor(os.Getenv("GAVEL_TEST_AUTHOR")), gavel.DefaultSessionName(os.Getenv("GAVEL_TEST_SESSION_NAME")))
 	inboxes, cancels := map[string]chan string{}, map[string]context.CancelFunc{}
 	for orders := json.NewDecoder(os.Stdin); orders.More(); {
 		var o order
 		if err := orders.Decode(&o); err != nil {
 			log.Fatal(err)
 		}
-		switch o.Do {
-		case "cancel":
+		work := map[string]func(order, context.Context) error{"hold": order.hold, "churn": order.churn, "watch": order.watch,
+			"cache": order.cache, "register": order.register, "observe": order.observe}[o.Do]
+		switch {
+		case unusable != nil && work != nil:
+			o.finish("ended", nil, unusable)
+		case unusable != nil:
+			o.finish("done", nil, unusable)
+		case o.Do == "cancel":
 			cancels[o.ID]()
-		case "check", "confirm", "guarded", "leave", "fail":
+		case o.Do == "check", o.Do == "confirm", o.Do == "guarded", o.Do == "leave", o.Do == "fail":
 			inboxes[o.ID] <- o.Do
-		case "hold", "churn", "watch":
+		case work != nil:
 			ctx, cancel := context.WithCancel(context.Background())
 			o.inbox = make(chan string, 16)
 			inboxes[o.ID], cancels[o.ID] = o.inbox, cancel
-			work := map[string]func(context.Context) error{"hold": o.hold, "churn": o.churn, "watch": o.watch}[o.Do]
-			go func() { o.finish("ended", nil, work(ctx)) }()
-		case "block":
+			go func() { o.finish("ended", nil, work(o, ctx)) }()
+		case o.Do == "block":
 			time.Sleep(seconds(o.Seconds))
 			o.tell("done", nil)
 		default:
@@ -97,7 +105,7 @@ func (o order) tell(event string, more fields) {
 
 func (o order) finish(event string, result fields, err error) {
 	if err != nil {
-		result = fields{"error": nameOf(err), "message": err.Error()}
+		result = fields{"error": nameOf(err), "code": codeOf(err), "message": err.Error()}
 	}
 	o.tell(event, result)
 }
@@ -109,14 +117,39 @@ func nameOf(err error) string {
 			return name
 		}
 	}
+	return codeOf(err)
+}
+
+func codeOf(err error) string {
 	var parts *gavel.Error
 	if errors.As(err, &parts) {
 		return parts.Code
 	}
+	if errors.Is(err, context.DeadlineExceeded) {
+		return "timeout"
+	}
+	if errors.Is(err, context.Canceled) {
+		return "cancelled"
+	}
 	return err.Error()
 }
 
-func (o order) session() *gavel.Session {
-	s, _ := sessions.Load(o.Session)
-	return s.(*gavel.Session)
+func find[T any](id string) *T {
+	found, _ := opened.Load(id)
+	return found.(*T)
+}
+
+func (o order) value() []byte {
+	value, err := base64.StdEncoding.DecodeString(o.Value)
+	if err != nil {
+		log.Fatal(err)
+	}
+	return value
+}
+
+func (o order) limit() int {
+	if o.Limit == nil {
+		return 0
+	}
+	return *o.Limit
 }

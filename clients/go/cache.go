@@ -1,0 +1,363 @@
+package gavel
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+)
+
+const (
+	// freshFor is how long a cache stays ready, from when its last confirmed poll was sent.
+	freshFor = 4500 * time.Millisecond
+	// fileWait is how long a cache with a valid file waits for the cluster.
+	fileWait = 2 * time.Second
+)
+
+// A CacheState says whether the contents of a Cache are current.
+type CacheState string
+
+// These are the states of a Cache.
+const (
+	// CacheReady means that the cache has every write that was completed more than 4.5 s ago.
+	CacheReady CacheState = "ready"
+	// CacheStale means that the contents are consistent, but may be outdated.
+	CacheStale CacheState = "stale"
+	// CacheStopped means that the cache was closed. It keeps its last contents.
+	CacheStopped CacheState = "stopped"
+)
+
+// A Cache is a local copy of the keys with a prefix. Its contents always equal the prefix at one revision. It
+// retries through outages, compaction, denials and credential renewals until Close. It is safe for concurrent use.
+type Cache struct {
+	cacheConfig
+	client     *Client
+	prefix     string
+	file       *cacheFile // This is nil without CacheFile.
+	stop       context.CancelFunc
+	closing    sync.Once
+	callbacks  callbackQueue
+	firstLoad  chan struct{} // This is signalled when a load succeeds or is rejected.
+	transition chan struct{}
+
+	mutex     sync.Mutex
+	contents  Snapshot
+	isShared  bool // The contents were handed out, so the next change must copy them.
+	advanced  chan struct{}
+	confirmed *stamp     // This is nil until the cluster has provided a snapshot.
+	reported  CacheState // This is empty while the cache is being opened.
+	failure   error
+}
+
+// OpenCache loads the keys with a prefix and keeps them current. The caller must close the result; cancelling ctx
+// only stops the opening.
+//
+// It returns ErrUnavailable if no snapshot arrives within the OpenTimeout. A denial or a bad credential file is
+// returned at once. If the caller may read only a part of the prefix, the code is "partial-rights".
+func (c *Client) OpenCache(ctx context.Context, prefix string, options ...CacheOption) (*Cache, error) {
+	cache := &Cache{cacheConfig: cacheConfig{timeout: usualPatience}, client: c, prefix: prefix,
+		callbacks: callbackQueue{client: c}, firstLoad: make(chan struct{}, 1), transition: make(chan struct{}, 1)}
+	for _, option := range options {
+		option(&cache.cacheConfig)
+	}
+	wait, hasSaved := cache.timeout, false
+	if cache.path != "" {
+		cache.file = &cacheFile{path: cache.path, prefix: prefix, log: c.log, changed: make(chan struct{}, 1)}
+		if cache.contents, hasSaved = cache.file.load(); hasSaved {
+			wait = shorter(wait, fileWait)
+		}
+	}
+	var running context.Context
+	running, cache.stop = context.WithCancel(context.Background())
+	go cache.follow(running)
+	if err := cache.finishOpening(pause(ctx, wait, cache.firstLoad), hasSaved); err != nil {
+		cache.stop()
+		return nil, err
+	}
+	go cache.monitor(running)
+	if cache.file != nil {
+		go cache.file.saveChanges(running, cache.Snapshot)
+	}
+	return cache, nil
+}
+
+func (c *Cache) finishOpening(cancelled error, hasSaved bool) error {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	switch {
+	case errors.Is(cancelled, context.Canceled):
+		return cancelled
+	case c.confirmed != nil || hasSaved:
+		c.open()
+		return nil
+	case c.failure != nil && cancelled != nil:
+		late := *asError(c.failure)
+		late.cause = cancelled
+		return &late
+	case c.failure != nil:
+		return c.failure
+	}
+	late := failure(ErrUnavailable, "unreachable", "no member provided a snapshot of %q in time", c.prefix)
+	late.cause = cancelled
+	return late
+}
+
+// Get returns the entry for a full key, and whether it exists. Use Snapshot to read several keys at one revision.
+func (c *Cache) Get(key string) (Entry, bool) {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	return c.contents.Get(key)
+}
+
+// Snapshot returns the current contents. Later changes do not affect the result.
+func (c *Cache) Snapshot() Snapshot {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	c.isShared = true
+	return c.contents
+}
+
+// Revision returns the revision of the contents. Within one cluster history it never decreases.
+func (c *Cache) Revision() int64 {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	return c.contents.revision
+}
+
+// State computes the state from the clock, so it is also correct after the process was paused.
+func (c *Cache) State() CacheState {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	return c.updateState()
+}
+
+// Err returns why the cache is stale. It returns nil in the other states, and if the cause is not known.
+func (c *Cache) Err() error {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	if c.updateState() != CacheStale {
+		return nil
+	}
+	return c.failure
+}
+
+// WaitFor waits until the cache has reached a revision, such as that of a Put. It returns the error of ctx, or the
+// code "closed" if the cache is closed first.
+func (c *Cache) WaitFor(ctx context.Context, revision int64) error {
+	for {
+		c.mutex.Lock()
+		if c.advanced == nil {
+			c.advanced = make(chan struct{})
+		}
+		reached, state, advanced := c.contents.revision, c.reported, c.advanced
+		c.mutex.Unlock()
+		if reached >= revision {
+			return nil
+		}
+		if state == CacheStopped {
+			return failure(nil, "closed", "the cache of %q was closed at revision %d", c.prefix, reached)
+		}
+		if err := pause(ctx, forever, advanced); err != nil {
+			return err
+		}
+	}
+}
+
+// Close stops the cache and writes its file. It may be called more than once, and does not wait for callbacks.
+func (c *Cache) Close() {
+	c.closing.Do(func() {
+		c.stop()
+		c.mutex.Lock()
+		c.report(CacheStopped)
+		c.wakeWaiters()
+		wasLoaded := c.confirmed != nil
+		c.mutex.Unlock()
+		if c.file != nil && wasLoaded {
+			c.file.save(context.Background(), c.Snapshot)
+		}
+	})
+}
+
+// follow loads a snapshot and applies the changes after it, until ctx is done.
+func (c *Cache) follow(ctx context.Context) {
+	f := c.client.newFeed("prefix", c.prefix, func(err error, _ time.Duration) { c.recordFailure(err) })
+	f.isForCache = true
+	defer f.close()
+	for position, rest := "", firstPause; ctx.Err() == nil; {
+		var next batch
+		var err error
+		if position == "" {
+			if next, err = f.snapshot(ctx, c.prefix); err == nil {
+				c.replace(next)
+			}
+		} else if next, err = f.poll(ctx, position, c.nextWait()); err == nil {
+			c.apply(next)
+			rest = firstPause
+		}
+		if err == nil {
+			position = next.position
+			continue
+		}
+		if isHistoryGone(err) {
+			position = ""
+		}
+		c.recordFailure(err)
+		signal(c.firstLoad)
+		pause(ctx, rest, nil)
+		rest = shorter(2*rest, longestPause)
+	}
+}
+
+// nextWait is 0 if the cache is stale, or could become stale during a wait.
+func (c *Cache) nextWait() time.Duration {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	if c.freshness() < pollWait+time.Second {
+		return 0
+	}
+	return pollWait
+}
+
+func (c *Cache) recordFailure(err error) {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	if err != nil {
+		c.failure = err
+	}
+}
+
+// replace swaps in a snapshot. It was read after the poll of its batch, so it is at least as current.
+func (c *Cache) replace(loaded batch) {
+	contents := Snapshot{entries: map[string]Entry{}}
+	for _, page := range loaded.updates {
+		contents.apply(page)
+	}
+	changes := contents.changesSince(c.Snapshot())
+	c.publish(contents.revision, func() []Change {
+		c.contents, c.isShared = contents, false
+		c.confirm(loaded.sent)
+		if c.reported == "" {
+			c.open()
+			return nil
+		}
+		return changes
+	})
+}
+
+func (c *Cache) apply(polled batch) {
+	for _, update := range polled.updates {
+		c.publish(update.Revision, func() []Change {
+			if c.isShared {
+				c.contents, c.isShared = c.contents.clone(), false
+			}
+			c.contents.apply(update)
+			return update.Changes
+		})
+	}
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	if revision := revisionOf(polled.position); revision > c.contents.revision && c.reported != CacheStopped {
+		c.contents.revision = revision
+		c.wakeWaiters()
+	}
+	if polled.isCurrent {
+		c.confirm(polled.sent)
+	}
+}
+
+// publish changes the contents under the mutex, unless the cache is closed, and then reports the changes.
+func (c *Cache) publish(revision int64, change func() []Change) {
+	c.mutex.Lock()
+	if c.reported == CacheStopped {
+		c.mutex.Unlock()
+		return
+	}
+	changes := change()
+	c.wakeWaiters()
+	c.mutex.Unlock()
+	if c.file != nil {
+		signal(c.file.changed)
+	}
+	if c.onChange != nil && len(changes) > 0 {
+		c.client.runCallback(func() { c.onChange(c, changes, revision) })
+	}
+}
+
+// monitor reports staleness even while a poll or a callback is blocked.
+func (c *Cache) monitor(ctx context.Context) {
+	for ctx.Err() == nil {
+		rest := time.Second // A timer does not advance while the machine is suspended.
+		c.mutex.Lock()
+		if c.updateState() == CacheReady {
+			rest = shorter(rest, c.freshness())
+		}
+		c.mutex.Unlock()
+		pause(ctx, rest, c.transition)
+	}
+}
+
+// The caller of the following methods must hold the mutex.
+
+// open sets the initial state, which is not a transition.
+func (c *Cache) open() {
+	if c.reported != "" {
+		return
+	}
+	if c.reported = c.stateByClock(); c.reported == CacheStale {
+		c.warnOfStaleness()
+	}
+	signal(c.firstLoad)
+}
+
+// freshness returns how much longer the cache is ready.
+func (c *Cache) freshness() time.Duration {
+	if c.confirmed == nil {
+		return 0
+	}
+	return freshFor - c.client.since(*c.confirmed)
+}
+
+func (c *Cache) stateByClock() CacheState {
+	if c.freshness() > 0 {
+		return CacheReady
+	}
+	return CacheStale
+}
+
+func (c *Cache) confirm(sent stamp) {
+	c.updateState() // The cache may have become stale unobserved.
+	c.confirmed, c.failure = &sent, nil
+	c.updateState()
+}
+
+func (c *Cache) updateState() CacheState {
+	if state := c.stateByClock(); state != c.reported && c.reported != "" && c.reported != CacheStopped {
+		c.report(state)
+	}
+	return c.reported
+}
+
+func (c *Cache) report(state CacheState) {
+	if c.reported = state; state == CacheStale {
+		c.warnOfStaleness()
+	}
+	if c.onState != nil {
+		c.callbacks.add(func() { c.onState(c, state) })
+	}
+	signal(c.transition)
+}
+
+func (c *Cache) warnOfStaleness() {
+	why := "no member has confirmed its contents in time"
+	if c.failure != nil {
+		why = c.failure.Error()
+	}
+	go c.client.log.Printf("gavel: the cache of %q is stale: %s", c.prefix, why)
+}
+
+func (c *Cache) wakeWaiters() {
+	if c.advanced != nil {
+		close(c.advanced)
+		c.advanced = nil
+	}
+}

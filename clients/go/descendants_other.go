@@ -1,0 +1,6 @@
+//go:build !linux
+
+package gavel
+
+// killDescendants does nothing, because there is no portable way to list processes.
+func killDescendants() {}

@@ -1,0 +1,112 @@
+package gavel
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"sync"
+)
+
+// tlsFiles reads the CA file, the certificate and its key. While they are being rewritten, it returns the last
+// good contents.
+type tlsFiles struct {
+	ca, cert, key string
+
+	mutex     sync.Mutex
+	lastRoots *x509.CertPool
+	lastPair  *tls.Certificate
+}
+
+// config returns the configuration for one connection, and the client certificate in it.
+func (f *tlsFiles) config(host string) (*tls.Config, *tls.Certificate, error) {
+	roots, err := f.roots()
+	if err != nil {
+		return nil, nil, err
+	}
+	pair, err := f.keyPair()
+	if err != nil {
+		return nil, nil, err
+	}
+	config := &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12, RootCAs: roots}
+	if pair != nil {
+		// Config.Certificates would withhold a certificate from another CA, and the member could not report
+		// what is wrong.
+		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			return pair, nil
+		}
+	}
+	return config, pair, nil
+}
+
+func (f *tlsFiles) roots() (*x509.CertPool, error) {
+	if f.ca == "" {
+		return nil, nil
+	}
+	f.mutex.Lock()
+	defer f.mutex.Unlock()
+	file, err := readPEM(f.ca)
+	roots := x509.NewCertPool()
+	if err == nil && !roots.AppendCertsFromPEM(file.blocks) {
+		err = file.lacks("certificate")
+	}
+	if err == nil {
+		f.lastRoots = roots
+	} else if f.lastRoots == nil {
+		return nil, err
+	}
+	return f.lastRoots, nil
+}
+
+func (f *tlsFiles) keyPair() (*tls.Certificate, error) {
+	if f.cert == "" {
+		return nil, nil
+	}
+	f.mutex.Lock()
+	defer f.mutex.Unlock()
+	if pair, err := f.readKeyPair(); err == nil {
+		f.lastPair = pair
+	} else if f.lastPair == nil {
+		return nil, err
+	}
+	return f.lastPair, nil
+}
+
+// readKeyPair looks for an unnamed key beside the certificate, and then in its file.
+func (f *tlsFiles) readKeyPair() (*tls.Certificate, error) {
+	chain, err := readPEM(f.cert)
+	if err != nil {
+		return nil, err
+	}
+	if !chain.has("CERTIFICATE") {
+		return nil, chain.lacks("certificate")
+	}
+	beside := strings.TrimSuffix(f.cert, filepath.Ext(f.cert)) + ".key"
+	if f.key != "" || !exists(beside) {
+		return pairWithKey(chain, either(f.key, f.cert))
+	}
+	pair, err := pairWithKey(chain, beside)
+	if err != nil && chain.has("PRIVATE KEY") {
+		return pairWithKey(chain, f.cert)
+	}
+	return pair, err
+}
+
+func pairWithKey(chain pemFile, keyPath string) (*tls.Certificate, error) {
+	key, err := readPEM(keyPath)
+	switch {
+	case err != nil:
+		return nil, err
+	case !key.has("PRIVATE KEY") && key.hasPassphrase:
+		return nil, badFile(keyPath, errors.New("contains a key with a passphrase; remove it with openssl pkey"))
+	case !key.has("PRIVATE KEY"):
+		return nil, key.lacks("private key")
+	}
+	pair, err := tls.X509KeyPair(chain.blocks, key.blocks)
+	if err != nil {
+		return nil, badFile(chain.path, fmt.Errorf("cannot be used with the key in %s: %w", keyPath, err))
+	}
+	return &pair, nil
+}

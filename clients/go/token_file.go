@@ -1,0 +1,45 @@
+package gavel
+
+import (
+	"errors"
+	"os"
+	"regexp"
+	"strings"
+	"sync"
+)
+
+var tokenForm = regexp.MustCompile(`(?i)^gavel_[0-9a-f]{16}_[0-9a-f]{32,128}$`)
+
+// A tokenFile reads an access token. While the file is being rewritten, it returns the last good one.
+type tokenFile struct {
+	path  string
+	mutex sync.Mutex
+	last  string
+}
+
+// read returns "" if no file is configured.
+func (f *tokenFile) read() (string, error) {
+	if f.path == "" {
+		return "", nil
+	}
+	f.mutex.Lock()
+	defer f.mutex.Unlock()
+	// A pipe can be read only once.
+	if info, err := os.Stat(f.path); f.last != "" && err == nil && !info.Mode().IsRegular() {
+		return f.last, nil
+	}
+	token, err := readCredentialFile(f.path)
+	if strings.IndexFunc(token, func(r rune) bool { return r < ' ' || r > '~' }) >= 0 {
+		err = badFile(f.path, errors.New("must contain only an access token, on one line"))
+	}
+	switch {
+	case err != nil && f.last == "":
+		return "", err
+	case err != nil || token == f.last:
+	case tokenForm.MatchString(token):
+		f.last = strings.ToLower(token)
+	case !tokenForm.MatchString(f.last):
+		f.last = token // A proxy may accept tokens of another form.
+	}
+	return f.last, nil
+}
