@@ -473,6 +473,7 @@ bool is_table(std::uint32_t number) {
         case Table::access:
         case Table::delays:
         case Table::writes:
+        case Table::gaps:
             return number <= std::numeric_limits<std::uint8_t>::max();
     }
     return false;

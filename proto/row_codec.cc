@@ -529,6 +529,13 @@ Quota take(schema::Quota& from, Check& check) {
     return {.prefix = check.text(from.mutable_prefix(), name_bytes_max), .bounds = bounds};
 }
 
+HistoryGap take(schema::HistoryGap& from, Check& check) {
+    static_assert(fields_of<HistoryGap> == 3);
+    return {.kind = check.alternative<HistoryGap::Kind::key_history>(from.kind()),
+            .pattern = check.text(from.mutable_pattern(), name_bytes_max + 2),
+            .through = from.through()};
+}
+
 KeyDelay take(schema::KeyDelay& from, Check& check) { return take_consul(from, check); }
 
 template <class M>
@@ -605,6 +612,15 @@ std::string encode_present(const Ptr<PastVersion>& value) {
     return serialized(*message);
 }
 
+std::string encode_present(const Ptr<HistoryGap>& value) {
+    static_assert(fields_of<HistoryGap> == 3);
+    Scratch<schema::HistoryGap> message;
+    message->set_kind(static_cast<schema::HistoryGap::Kind>(value->kind));
+    message->set_pattern(value->pattern);
+    message->set_through(value->through);
+    return serialized(*message);
+}
+
 std::string encode_present(const Ptr<KeyDelay>& value) {
     Scratch<schema::KeyDelay> message;
     put_consul(*value, *message);
@@ -652,6 +668,8 @@ Result<RowValue> decode_row_by_schema(Table table, std::string_view bytes) {
             return row<schema::KeyDelay>(bytes);
         case Table::writes:
             return row<schema::WriteRecord>(bytes);
+        case Table::gaps:
+            return row<schema::HistoryGap>(bytes);
         case Table::access:
             return decoded<schema::AccessRow, RowValue>(
                 bytes,

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/invariant.h"
-#include "base/prefetch.h"
 
 namespace gavel::statemachine {
 
@@ -69,39 +68,56 @@ std::vector<Event> History::add(Step& step) {
         std::make_shared<const Change>(Change{step.revision, step.time, events, signature});
     const std::uint64_t hash = step.rows.put(history_row(step.revision), change);
     keep(std::move(change), hash);
-    while (changes_.size() > limits_.history_changes || bytes_ > limits_.history_bytes) {
-        forget_oldest(step);
-    }
     return events;
 }
 
-// Watches promise to miss nothing, so no change can be cut out of the middle.
+void History::trim(Step& step) {
+    while (changes_.size() > limits_.history_changes || bytes_ > limits_.history_bytes) {
+        forget_oldest(step);
+    }
+    retained_.trim(step);
+}
+
+// Watches promise to miss nothing, so no change can be cut out of the middle of the recent ones.
 void History::erase(Step& step, std::string_view key, Revision present) {
     const auto is_old_value = [&](const Event& event) {
         const auto* put = std::get_if<KeyPutEvent>(&event.body);
         return put != nullptr && put->value->key == key && event.revision != present;
     };
+    const auto has_old_value = [&](const Change& change) {
+        return std::ranges::any_of(change.events, is_old_value);
+    };
     const auto latest = std::find_if(changes_.rbegin(), changes_.rend(), [&](const auto& entry) {
-        return std::ranges::any_of(entry.change->events, is_old_value);
+        return has_old_value(*entry.change);
     });
-    if (latest == changes_.rend()) return;
-    for (const Revision through = latest->revision; floor_ < through;) forget_oldest(step);
+    const Revision through = latest != changes_.rend() ? latest->revision : floor_;
+    while (floor_ < through) forget_oldest(step);
+    retained_.discard_if(step, has_old_value);
 }
 
 void History::forget_oldest(Step& step) {
-    const auto oldest = changes_.begin();
-    invariant(oldest != changes_.end(), "an empty history takes no room");
-    floor_ = oldest->revision;
-    bytes_ -= oldest->bytes;
-    step.rows.erase(history_row(oldest->revision), oldest->hash);
+    invariant(!changes_.empty(), "an empty history takes no room");
+    StoredChange oldest = std::move(changes_.front());
     changes_.pop_front();
-    // The next commands free these, which have long left the cache.
-    if (changes_.size() < 3) return;
-    const auto& next = changes_[0].change->events;
-    const auto* put = next.empty() ? nullptr : std::get_if<KeyPutEvent>(&next.front().body);
-    if (put != nullptr) prefetch_shared(put->value);
-    prefetch(changes_[1].change->events.data(), sizeof(Event));
-    prefetch_shared(changes_[2].change);
+    bytes_ -= oldest.bytes;
+    const Revision previous_floor = std::exchange(floor_, oldest.revision);
+    if (step.level >= fair_history_level) {
+        retained_.add(step, std::move(oldest), previous_floor);
+    } else {
+        step.rows.erase(history_row(oldest.revision), oldest.hash);
+    }
+}
+
+void History::finish_load(Revision floor) {
+    floor_ = floor;
+    for (; !changes_.empty() && changes_.front().revision <= floor; changes_.pop_front()) {
+        bytes_ -= changes_.front().bytes;
+        retained_.load(std::move(changes_.front()));
+    }
+}
+
+Revision History::floor(const Subject& subject, bool is_prefix) const {
+    return retained_.floor(subject, is_prefix).value_or(floor_);
 }
 
 void History::keep(Ptr<Change> change, std::uint64_t hash) {
@@ -109,28 +125,30 @@ void History::keep(Ptr<Change> change, std::uint64_t hash) {
     const std::uint64_t bytes = footprint(*change);
     bytes_ += bytes;
     const bool is_newest = changes_.empty() || changes_.back().revision < revision;
-    const auto next = is_newest
-                          ? changes_.end()
-                          : std::ranges::upper_bound(changes_, revision, {}, &Entry::revision);
+    const auto next =
+        is_newest ? changes_.end()
+                  : std::ranges::upper_bound(changes_, revision, {}, &StoredChange::revision);
     changes_.insert(next, {revision, std::move(change), hash, bytes});
 }
 
 std::vector<Ptr<Change>> History::since(Revision revision, std::size_t limit) const {
-    std::vector<Ptr<Change>> found;
-    auto at = std::ranges::upper_bound(changes_, revision, {}, &Entry::revision);
+    std::vector<Ptr<Change>> found = retained_.since(revision, limit);
+    auto at = std::ranges::upper_bound(changes_, revision, {}, &StoredChange::revision);
     for (; at != changes_.end() && found.size() < limit; ++at) found.push_back(at->change);
     return found;
 }
 
 std::vector<Ptr<Change>> History::before(Revision revision, std::size_t limit) const {
     std::vector<Ptr<Change>> found;
-    auto at = std::ranges::lower_bound(changes_, revision, {}, &Entry::revision);
+    auto at = std::ranges::lower_bound(changes_, revision, {}, &StoredChange::revision);
     while (at != changes_.begin() && found.size() < limit) found.push_back((--at)->change);
     return found;
 }
 
 void History::append_rows(std::vector<Row>& rows) const {
-    for (const Entry& entry : changes_) rows.push_back({history_row(entry.revision), entry.change});
+    for (const StoredChange& entry : changes_)
+        rows.push_back({history_row(entry.revision), entry.change});
+    retained_.append_rows(rows);
 }
 
 void History::check_invariants() const {
@@ -138,6 +156,7 @@ void History::check_invariants() const {
     invariant(bytes_ <= limits_.history_bytes, "the history keeps to its size");
     invariant(changes_.empty() || changes_.front().revision > floor_,
               "what the history holds is above its floor");
+    retained_.check_invariants(floor_);
 }
 
 }  // namespace gavel::statemachine

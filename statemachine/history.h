@@ -7,7 +7,9 @@
 #include <vector>
 
 #include "statemachine/limits.h"
+#include "statemachine/retention/retained_changes.h"
 #include "statemachine/step.h"
+#include "statemachine/subject.h"
 
 namespace gavel::statemachine {
 
@@ -15,41 +17,41 @@ namespace gavel::statemachine {
 std::uint64_t footprint(const Change& change);
 
 // The latest changes, for watches that resume: the oldest are forgotten when there are too many or
-// their values take too much room. The floor tells up to where.
+// their values take too much room. The floor tells up to where. From level 8 on they pass to
+// RetainedChanges instead, which keeps them for the prefixes that change little.
 class History {
 public:
-    explicit History(const Limits& limits) : limits_(limits) {}
+    explicit History(const Limits& limits) : limits_(limits), retained_(limits) {}
 
     // Gives the step's events their identity and keeps them. Returns them.
     std::vector<Event> add(Step& step);
-    // Forgets all up to the latest change with a value of the key, but for that of `present`.
+    // Enforces the limits. Every command ends with this.
+    void trim(Step& step);
+    // Forgets the changes with a value of the key, but for that of `present`.
     void erase(Step& step, std::string_view key, Revision present);
 
     void load(Ptr<Change> change, std::uint64_t hash) { keep(std::move(change), hash); }
-    void set_floor(Revision floor) { floor_ = floor; }
+    void load(Ptr<HistoryGap> gap, std::uint64_t hash) { retained_.load(std::move(gap), hash); }
+    void finish_load(Revision floor);
 
     // Every change above it is here.
     Revision floor() const { return floor_; }
+    // The same for one name, or for a prefix of names. It is never above floor().
+    Revision floor(const Subject& subject, bool is_prefix) const;
     std::vector<Ptr<Change>> since(Revision revision, std::size_t limit) const;
     std::vector<Ptr<Change>> before(Revision revision, std::size_t limit) const;
     void append_rows(std::vector<Row>& rows) const;
     void check_invariants() const;
 
 private:
-    struct Entry {
-        Revision revision{};
-        Ptr<Change> change{};
-        std::uint64_t hash{};
-        std::uint64_t bytes{};
-    };
-
     void keep(Ptr<Change> change, std::uint64_t hash);
     void forget_oldest(Step& step);
 
     const Limits& limits_;
-    std::deque<Entry> changes_;  // By revision.
+    std::deque<StoredChange> changes_;  // By revision; all are above the floor.
     std::uint64_t bytes_{};
     Revision floor_{};
+    RetainedChanges retained_;
 };
 
 }  // namespace gavel::statemachine

@@ -17,6 +17,7 @@ inline constexpr FormatLevel consul_level = 6;
 inline constexpr FormatLevel files_level = 7;
 inline constexpr FormatLevel sequence_level = 8;
 inline constexpr FormatLevel typed_health_level = 8;
+inline constexpr FormatLevel fair_history_level = 8;
 // This program supports all levels up to this one.
 inline constexpr FormatLevel newest_level = 8;
 

@@ -57,6 +57,11 @@ struct Limits {
     std::uint64_t idempotency_bytes = 352ULL << 20;
     std::uint64_t idempotency_reserve_bytes = 32ULL << 20;
     std::uint64_t client_bytes = 32ULL << 20;
+    // From level 8 on (statemachine/retention/): the older part of the watch history, and the gaps
+    // of each of the two histories.
+    std::uint64_t retained_history_bytes = 16ULL << 20;
+    std::int64_t retained_history_ms = 3'600'000;
+    std::size_t history_gaps = 2'048;
 };
 
 // The oldest versions of keys that a command removes if it is marked with Entry::spares_room.

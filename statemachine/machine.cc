@@ -80,6 +80,7 @@ public:
                   .member = entry.request.member};
         deduplication_.expire(step);
         versions_.expire(step);
+        pins_.expire(step.age_clock);
         if (!globals_.removed.empty()) {
             requests_.forget(step, [this](MemberNumber id) { return members_.is_gone(id); });
         }
@@ -102,6 +103,7 @@ public:
                         .certified = std::move(certified)};
         applied.got = answer.repeated ? got_before(entry, applied.outcome) : std::move(step.got);
         applied.events = history_.add(step);
+        history_.trim(step);
         applied.changed = rows_.take_changed();
         collect_wait_events(applied.changed, wait_events_);
         applied.waits = wait_events_;
@@ -131,7 +133,7 @@ public:
 
     bool finish_load(const Globals& globals) {
         globals_ = globals;
-        history_.set_floor(globals.history_floor);
+        history_.finish_load(globals.history_floor);
         quotas_.count([this](std::string_view prefix) { return keys_.use_of(prefix); });
         return locks_.finish_load() && keys_.finish_load() &&
                versions_.finish_load(globals.versions_floor) && registry_.finish_load() &&
@@ -160,7 +162,8 @@ public:
     Locks locks_{limits_, globals_.level, sessions_};
     Versions versions_{limits_};
     Schemas schemas_{limits_};
-    Keys keys_{limits_, sessions_, versions_, quotas_, schemas_};
+    ListPins pins_;
+    Keys keys_{limits_, sessions_, versions_, pins_, quotas_, schemas_};
     Timeline timeline_{limits_, keys_, versions_};
     Transaction transaction_{keys_, locks_, sessions_};
     KeyDelays delays_;
@@ -353,6 +356,7 @@ private:
     Outcome on(Step& step, const ErasePast& command) {
         const auto present = keys_.find(command.key);
         history_.erase(step, command.key, present ? present->modified : 0);
+        pins_.drop_covering(command.key);
         return PastErased{versions_.erase(step, command.key, present != nullptr)};
     }
     Outcome on(Step&, const PinMembers& command) {
@@ -502,6 +506,11 @@ private:
     void place(const Ptr<WriteRecord>& value, std::uint64_t) { deduplication_.load(*value); }
     void place(Ptr<PastVersion> value, std::uint64_t hash) {
         versions_.load(std::move(value), hash);
+    }
+    void place(Ptr<HistoryGap> value, std::uint64_t hash) {
+        if (value->kind == HistoryGap::Kind::key_history)
+            return versions_.load(std::move(value), hash);
+        history_.load(std::move(value), hash);
     }
     void place(Ptr<KeyDelay> value, std::uint64_t) { delays_.load(std::move(value)); }
     void place(Ptr<Quota> value, std::uint64_t hash) { quotas_.load(std::move(value), hash); }
@@ -739,6 +748,14 @@ KeysAt Machine::keys_at(std::string_view prefix, std::string_view after, std::si
                         Revision revision) const {
     return impl_->timeline_.list(prefix, after, limit, revision);
 }
+void Machine::pin_list(std::string_view prefix) const { impl_->pins_.pin(prefix, applied()); }
+bool Machine::renew_list_pin(std::string_view prefix, Revision revision) const {
+    return impl_->pins_.renew(prefix, revision);
+}
+KeysAt Machine::pinned_keys(std::string_view pinned, std::string_view prefix,
+                            std::string_view after, std::size_t limit, Revision revision) const {
+    return impl_->timeline_.list_pinned(impl_->pins_, pinned, prefix, after, limit, revision);
+}
 KeyChanges Machine::key_changes(std::string_view key, Revision before, std::size_t limit) const {
     return impl_->timeline_.changes(key, before, limit);
 }
@@ -768,6 +785,9 @@ std::vector<QuotaView> Machine::quotas() const {
     return quotas;
 }
 
+Revision Machine::history_floor(const Subject& subject, bool is_prefix) const {
+    return impl_->history_.floor(subject, is_prefix);
+}
 std::vector<Ptr<Change>> Machine::history(Revision since, std::size_t limit) const {
     return impl_->history_.since(since, limit);
 }

@@ -20,6 +20,7 @@
 #include "statemachine/locks/wait_events.h"
 #include "statemachine/outcomes.h"
 #include "statemachine/state.h"
+#include "statemachine/subject.h"
 #include "statemachine/views.h"
 
 namespace gavel::statemachine {
@@ -150,6 +151,14 @@ public:
     KeyAt key_at(std::string_view key, Revision revision) const;
     KeysAt keys_at(std::string_view prefix, std::string_view after, std::size_t limit,
                    Revision revision) const;
+    // Keeps the prefix readable at the current revision for a while (retention/list_pins.h). Pins
+    // are local to this member and are not part of the state, so a read may set them.
+    void pin_list(std::string_view prefix) const;
+    // Returns false if there is no such pin.
+    bool renew_list_pin(std::string_view prefix, Revision revision) const;
+    // Like keys_at(), for a prefix within the pin that was just renewed. It never fails.
+    KeysAt pinned_keys(std::string_view pinned, std::string_view prefix, std::string_view after,
+                       std::size_t limit, Revision revision) const;
     // Those below `before`.
     KeyChanges key_changes(std::string_view key, Revision before, std::size_t limit) const;
     // What the command would do if it were the next one.
@@ -167,9 +176,10 @@ public:
     // That of everything first; then by prefix.
     std::vector<QuotaView> quotas() const;
     // The changes above `since`, oldest first, at most `limit`. Complete only when
-    // since >= globals().history_floor; else what is missing has been forgotten.
+    // since >= globals().history_floor. For one name or prefix, history_floor() may be lower.
     std::vector<Ptr<Change>> history(Revision since, std::size_t limit) const;
-    // Those below `before`, newest first.
+    Revision history_floor(const Subject& subject, bool is_prefix) const;
+    // Those below `before` and above globals().history_floor, newest first.
     std::vector<Ptr<Change>> history_before(Revision before, std::size_t limit) const;
 
 private:

@@ -15,6 +15,8 @@ namespace {
 bool is_left_behind(const Row& row) {
     const auto* token = std::get_if<Ptr<AccessToken>>(&row.value);
     const bool is_invitation = token != nullptr && !(*token)->invites.empty();
+    const auto* gap = std::get_if<Ptr<HistoryGap>>(&row.value);
+    if (gap != nullptr) return (*gap)->kind == HistoryGap::Kind::watch_history;
     return is_invitation || row.key.table == Table::history || row.key.table == Table::requests;
 }
 

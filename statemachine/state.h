@@ -210,6 +210,16 @@ struct Change {
     Ptr<Signature> signature{};  // Null: nobody signed, or no event needs it.
 };
 
+// Entries of a history up to `through` may have been discarded for the names that start with
+// `pattern`; from level 8 on.
+struct HistoryGap {
+    enum class Kind : std::uint8_t { watch_history, key_history };
+    Kind kind{};
+    std::string pattern{};
+    Revision through{};
+    bool operator==(const HistoryGap&) const = default;
+};
+
 // A number of a member's request window, with its first outcome.
 struct RequestRecord {
     RequestId request{};
@@ -323,7 +333,8 @@ enum class Table : std::uint8_t {
     holders = 11,
     access = 12,
     delays = 13,
-    writes = 14
+    writes = 14,
+    gaps = 15
 };
 
 // Names a row. Keys are at most 411 bytes and ordered bytewise:
@@ -340,6 +351,7 @@ enum class Table : std::uint8_t {
 //                       't' and 8 bytes, big-endian id of a token
 //   writes              'k' and 8 bytes, big-endian revision of a plain key; 'c' and the 24 bytes,
 //                       big-endian, of a client's WriteName
+//   gaps                'w' for the watch history or 'k' for the key history, and the pattern
 struct RowKey {
     Table table{};
     std::string key{};
@@ -351,7 +363,7 @@ using RowValue =
     std::variant<std::monostate, Ptr<Session>, Ptr<Lock>, Ptr<Waiter>, Ptr<KeyValue>, Ptr<Change>,
                  Ptr<RequestRecord>, Ptr<IdempotencyRecord>, Ptr<Holder>, Ptr<PastVersion>,
                  Ptr<Quota>, Ptr<Schema>, Ptr<AccessSwitch>, Ptr<Policy>, Ptr<Identity>,
-                 Ptr<AccessToken>, Ptr<KeyDelay>, Ptr<WriteRecord>>;
+                 Ptr<AccessToken>, Ptr<KeyDelay>, Ptr<WriteRecord>, Ptr<HistoryGap>>;
 
 struct Row {
     Row() = default;

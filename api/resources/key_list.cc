@@ -70,6 +70,19 @@ KeysAt keys_of_range(const Machine& state, const statemachine::NameRange& range,
     return found;
 }
 
+// The same for a list whose prefix is pinned at that revision.
+KeysAt pinned_keys_of_range(const Machine& state, const std::string& pinned,
+                            const statemachine::NameRange& range, const std::string& after,
+                            std::size_t limit, Revision revision) {
+    if (range.is_prefix) return state.pinned_keys(pinned, range.text, after, limit, revision);
+    if (range.text <= after) return {};
+    // A key is the first one with its name as a prefix.
+    KeysAt found = state.pinned_keys(pinned, range.text, {}, 1, revision);
+    if (found.keys.empty() || found.keys.front()->key != range.text) return {};
+    if (limit == 0) return {.more = true};
+    return {.keys = std::move(found.keys), .last = range.text};
+}
+
 // A list that lost some of its keys between two pages would pass for whole, so it is refused.
 std::optional<statemachine::Denied> lack_of_history(
     const statemachine::Rights& rights, const std::vector<statemachine::NameRange>& scope) {
@@ -92,7 +105,8 @@ Listed take_listed(const Machine& state, const ListAsked& asked,
                   .keys_only = asked.keys_only};
     const auto scope = rights.scope(Realm::config, verb::read, asked.prefix);
     listed.is_partial = !rights.allows_all(Realm::config, verb::read, asked.prefix);
-    if (listed.revision < state.globals().history_floor) {
+    const bool is_pinned = state.renew_list_pin(asked.prefix, listed.revision);
+    if (!is_pinned && listed.revision < state.globals().history_floor) {
         listed.history_floor = state.globals().history_floor;
         listed.denied = lack_of_history(rights, scope);
         if (listed.denied) return listed;
@@ -100,8 +114,10 @@ Listed take_listed(const Machine& state, const ListAsked& asked,
     KeysAt& page = listed.page;
     const Revision revision = std::min(listed.revision, listed.applied);
     for (const auto& range : scope) {
-        KeysAt part = keys_of_range(state, range, asked.page.after,
-                                    asked.page.limit - page.keys.size(), revision);
+        const std::size_t limit = asked.page.limit - page.keys.size();
+        KeysAt part = is_pinned ? pinned_keys_of_range(state, asked.prefix, range, asked.page.after,
+                                                       limit, revision)
+                                : keys_of_range(state, range, asked.page.after, limit, revision);
         page.keys.insert(page.keys.end(), std::move_iterator(part.keys.begin()),
                          std::move_iterator(part.keys.end()));
         page.last = std::max(page.last, part.last);
@@ -109,6 +125,9 @@ Listed take_listed(const Machine& state, const ListAsked& asked,
         page.forgotten = std::move(part.forgotten);
         if (page.more || page.forgotten) break;
     }
+    // Rendering ends a page early if it grows too large. JSON may take six bytes for one.
+    const bool may_continue = page.more || listed.bytes() >= page_bytes_max / 6;
+    if (may_continue && listed.revision == listed.applied) state.pin_list(asked.prefix);
     return listed;
 }
 

@@ -13,10 +13,10 @@ constexpr std::size_t piece_events = 2'048;
 
 }  // namespace
 
-HistoryPiece HistoryPiece::read(const statemachine::Machine& state, statemachine::Revision after,
-                                std::size_t bytes) {
+HistoryPiece HistoryPiece::read(const statemachine::Machine& state, const core::WatchFilter& filter,
+                                statemachine::Revision after, std::size_t bytes) {
     HistoryPiece piece{.through = state.applied(), .is_last = true};
-    piece.compacted = after < state.globals().history_floor;
+    piece.compacted = after < state.globals().history_floor && after < filter.history_floor(state);
     if (piece.compacted) return piece;
     auto& changes = piece.changes;
     changes = state.history(after, piece_changes);

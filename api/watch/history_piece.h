@@ -25,8 +25,8 @@ struct HistoryPiece {
 
     // It ends with the revision that reaches `bytes`, or the number of events that one look may
     // take.
-    static HistoryPiece read(const statemachine::Machine& state, statemachine::Revision after,
-                             std::size_t bytes);
+    static HistoryPiece read(const statemachine::Machine& state, const core::WatchFilter& filter,
+                             statemachine::Revision after, std::size_t bytes);
 };
 
 }  // namespace gavel::api

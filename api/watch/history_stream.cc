@@ -111,7 +111,7 @@ void HistoryStream::read_now() {
         call(), {.stale = true, .timeout = call()->services.options.request_timeout},
         [after = piece_.through, &index = hub().index(),
          wanted = filter()](const statemachine::Machine& state) {
-            return HistoryPiece::read(state, index.skip(state, wanted, after),
+            return HistoryPiece::read(state, wanted, index.skip(state, wanted, after),
                                       HistoryPiece::bytes_for_a_stream);
         },
         [self](const CallPtr& back, HistoryPiece piece, statemachine::Revision applied) {

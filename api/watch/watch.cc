@@ -69,8 +69,9 @@ Start start_at(const Machine& state, const WatchRequest& asked, core::HistoryId 
     const Revision after =
         asked.since && !start.foreign ? std::min(asked.revision(), start.applied) : start.applied;
     start.piece =
-        HistoryPiece::read(state, index.skip(state, asked.filter, after),
+        HistoryPiece::read(state, asked.filter, index.skip(state, asked.filter, after),
                            asked.wait ? page_bytes_max : HistoryPiece::bytes_for_a_stream);
+    if (start.piece.compacted) start.floor = asked.filter.history_floor(state);
     if (asked.snapshot != nullptr && (!asked.since || start.is_broken())) {
         start.there = asked.snapshot->read(state, {});
     }

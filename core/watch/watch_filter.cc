@@ -32,15 +32,18 @@ void tidy_names(std::vector<std::string>& prefixes, std::vector<std::string>& na
 
 }  // namespace
 
-Subject subject_of(const statemachine::EventBody& body) {
-    using namespace statemachine;  // NOLINT(google-build-using-namespace)
+statemachine::Revision WatchFilter::history_floor(const statemachine::Machine& state) const {
     using Kind = Subject::Kind;
-    if (const auto* put = std::get_if<KeyPutEvent>(&body)) return {Kind::key, put->value->key};
-    if (const auto* deleted = std::get_if<KeyDeletedEvent>(&body)) {
-        return {Kind::key, deleted->key};
-    }
-    if (const auto* lock = std::get_if<LockEvent>(&body)) return {Kind::lock, lock->lock};
-    return {Kind::member, {}};
+    statemachine::Revision floor = members ? state.history_floor({Kind::member, {}}, false) : 0;
+    const auto include = [&](Kind kind, const std::vector<std::string>& names, bool is_prefix) {
+        for (const std::string& name : names)
+            floor = std::max(floor, state.history_floor({kind, name}, is_prefix));
+    };
+    include(Kind::key, prefixes, true);
+    include(Kind::key, keys, false);
+    include(Kind::lock, locks, true);
+    include(Kind::lock, lock_names, false);
+    return floor;
 }
 
 void WatchFilter::tidy() {

@@ -5,7 +5,8 @@
 #include <string_view>
 #include <vector>
 
-#include "statemachine/state.h"
+#include "statemachine/machine.h"
+#include "statemachine/subject.h"
 
 namespace gavel::core {
 
@@ -25,15 +26,12 @@ struct WatchFilter {
     // Of a filter that is tidy.
     bool matches(const statemachine::EventBody& body) const;
     bool matches_lock(std::string_view name) const;
+    // Returns the revision above which the history has every change that matches.
+    statemachine::Revision history_floor(const statemachine::Machine& state) const;
     auto operator<=>(const WatchFilter&) const = default;
 };
 
-// What an event is about: a key, a lock or a member. Of a member it has no name.
-struct Subject {
-    enum class Kind : std::uint8_t { member, key, lock };
-    Kind kind{};
-    std::string_view name{};
-};
-Subject subject_of(const statemachine::EventBody& body);
+using statemachine::Subject;
+using statemachine::subject_of;
 
 }  // namespace gavel::core

@@ -35,7 +35,8 @@ inline constexpr auto row_tables = [] {
                       RowTable{Table::holders, "holders"},
                       RowTable{Table::access, "access", statemachine::access_level},
                       RowTable{Table::delays, "delays", statemachine::consul_level},
-                      RowTable{Table::writes, "writes", statemachine::sequence_level}};
+                      RowTable{Table::writes, "writes", statemachine::sequence_level},
+                      RowTable{Table::gaps, "gaps", statemachine::fair_history_level}};
 }();
 // A snapshot resumes after the last row that it has read, so the tables must be in key order.
 static_assert(std::ranges::is_sorted(row_tables, {}, &RowTable::table));

@@ -20,7 +20,7 @@ namespace gavel::persistence {
 class StateEnvironment {
 public:
     static constexpr const char* name = "state";
-    static constexpr MDB_dbi tables_max = 16;
+    static constexpr MDB_dbi tables_max = 24;
 
     explicit StateEnvironment(std::filesystem::path path) : path_(std::move(path)) {}
 

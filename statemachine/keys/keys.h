@@ -18,6 +18,7 @@
 #include "statemachine/keys/schemas.h"
 #include "statemachine/keys/versions.h"
 #include "statemachine/limits.h"
+#include "statemachine/retention/list_pins.h"
 #include "statemachine/sessions.h"
 #include "statemachine/step.h"
 
@@ -48,12 +49,13 @@ public:
     // Up to so many, each key is in the index from its beginning.
     static constexpr std::size_t all_indexed_max = 200'000;
 
-    // What is taken away goes to `versions`.
-    Keys(const Limits& limits, const Sessions& sessions, Versions& versions, Quotas& quotas,
-         const Schemas& schemas)
+    // What is taken away goes to `versions` and `pins`.
+    Keys(const Limits& limits, const Sessions& sessions, Versions& versions, ListPins& pins,
+         Quotas& quotas, const Schemas& schemas)
         : limits_(limits),
           sessions_(sessions),
           versions_(versions),
+          pins_(pins),
           quotas_(quotas),
           schemas_(schemas) {}
     Keys(const Keys&) = delete;  // The tally walks this very table.
@@ -123,6 +125,7 @@ private:
     const Limits& limits_;
     const Sessions& sessions_;
     Versions& versions_;
+    ListPins& pins_;
     Quotas& quotas_;
     const Schemas& schemas_;
     LabelCache labels_;

@@ -50,13 +50,14 @@ Revision lasting_revision(const Ptr<KeyValue>& value) {
 
 KeyAt Timeline::at(std::string_view key, Revision revision) const {
     const Name found = name(key);
-    return versions_.at(found.present, found.past, revision);
+    return versions_.at(key, found.present, found.past, revision);
 }
 
 KeysAt Timeline::list(std::string_view prefix, std::string_view after, std::size_t limit,
                       Revision revision) const {
     // A name of which nothing is known has been forgotten if it ever was.
-    if (revision < versions_.floor()) return {.forgotten = Forgotten{{}, versions_.floor()}};
+    const Revision floor = versions_.floor(prefix);
+    if (revision < floor) return {.forgotten = Forgotten{{}, floor}};
 
     KeysAt found{.last = std::string(after)};
     std::size_t looked_at = 0;
@@ -67,10 +68,11 @@ KeysAt Timeline::list(std::string_view prefix, std::string_view after, std::size
         for (const Name& one : next) {
             found.more = found.keys.size() == limit || looked_at == looked_at_max;
             if (found.more) return found;
-            KeyAt at = versions_.at(one.present, one.past, revision);
+            KeyAt at = versions_.at(one.key, one.present, one.past, revision);
             if (!at.known) {
-                return {.forgotten = Forgotten{std::string(one.key),
-                                               versions_.known_from(one.present, one.past)}};
+                return {.forgotten =
+                            Forgotten{std::string(one.key),
+                                      versions_.known_from(one.key, one.present, one.past)}};
             }
             if (at.value) found.keys.push_back(std::move(at.value));
             found.last = one.key;
@@ -81,9 +83,38 @@ KeysAt Timeline::list(std::string_view prefix, std::string_view after, std::size
     return found;
 }
 
+// A key that has not changed since is in the table. Every other key that existed is in the pin.
+KeysAt Timeline::list_pinned(const ListPins& pins, std::string_view pinned, std::string_view prefix,
+                             std::string_view after, std::size_t limit, Revision revision) const {
+    const auto replaced = pins.replaced(pinned, revision, prefix, after, limit + 1);
+    auto old = replaced.begin();
+    KeysAt found{.last = std::string(after), .more = true};
+    const auto add = [&](const Ptr<KeyValue>& value) {
+        if (found.keys.size() == limit) return false;
+        found.keys.push_back(value);
+        found.last = value->key;
+        return true;
+    };
+    for (std::size_t looked_at = 0; looked_at < looked_at_max; looked_at += planned_at_once) {
+        const auto present = keys_.list(prefix, found.last, planned_at_once);
+        for (const Ptr<KeyValue>& value : present) {
+            for (; old != replaced.end() && (*old)->key <= value->key; ++old) {
+                if (!add(*old)) return found;
+            }
+            if (value->modified <= revision && !add(value)) return found;
+            found.last = value->key;
+        }
+        if (present.size() < planned_at_once) {
+            found.more = !std::all_of(old, replaced.end(), add);
+            break;
+        }
+    }
+    return found;
+}
+
 KeyChanges Timeline::changes(std::string_view key, Revision before, std::size_t limit) const {
     const auto [name_of, present, past] = name(key);
-    KeyChanges found{.oldest = versions_.known_from(present, past),
+    KeyChanges found{.oldest = versions_.known_from(key, present, past),
                      .remembered = present != nullptr || past != nullptr};
     const auto add = [&](KeyRecord change) {
         if (revision_of(change) >= before) return;
@@ -111,9 +142,9 @@ RollBackPlan Timeline::plan(const RollBack& command, Revision applied, FormatLev
     }
 
     std::optional<RollBackRefused> refused;
-    if (command.is_prefix &&
-        std::min(command.to, command.if_as_at.value_or(command.to)) < versions_.floor()) {
-        refused = refusal(Reason::compacted, {}, versions_.floor());
+    const Revision floor = command.is_prefix ? versions_.floor(command.target) : 0;
+    if (std::min(command.to, command.if_as_at.value_or(command.to)) < floor) {
+        refused = refusal(Reason::compacted, {}, floor);
     }
     std::size_t looked_at = 0;
     std::uint64_t bytes = 0;
@@ -143,9 +174,10 @@ std::optional<RollBackRefused> Timeline::plan_for(const Name& one, const RollBac
         return changed;
     if (is_ephemeral(one.present) && !level_1::needs_ephemeral_key_history(level))
         return std::nullopt;
-    const KeyAt then = versions_.at(one.present, one.past, command.to);
+    const KeyAt then = versions_.at(one.key, one.present, one.past, command.to);
     if (!then.known)
-        return refusal(Reason::compacted, one.key, versions_.known_from(one.present, one.past));
+        return refusal(Reason::compacted, one.key,
+                       versions_.known_from(one.key, one.present, one.past));
     if (is_same(one.present, then.value)) return std::nullopt;
     // They live and end with their sessions.
     if (is_ephemeral(one.present) || is_ephemeral(then.value)) return std::nullopt;
@@ -158,9 +190,10 @@ std::optional<RollBackRefused> Timeline::plan_for(const Name& one, const RollBac
 
 std::optional<RollBackRefused> Timeline::change_since(const Name& one, Revision revision) const {
     using Reason = RollBackRefused::Reason;
-    const KeyAt seen = versions_.at(one.present, one.past, revision);
+    const KeyAt seen = versions_.at(one.key, one.present, one.past, revision);
     if (!seen.known)
-        return refusal(Reason::compacted, one.key, versions_.known_from(one.present, one.past));
+        return refusal(Reason::compacted, one.key,
+                       versions_.known_from(one.key, one.present, one.past));
     if (lasting_revision(seen.value) == lasting_revision(one.present)) return std::nullopt;
     return refusal(Reason::changed, one.key);
 }

@@ -9,6 +9,7 @@
 #include "statemachine/keys/past.h"
 #include "statemachine/keys/versions.h"
 #include "statemachine/limits.h"
+#include "statemachine/retention/list_pins.h"
 
 namespace gavel::statemachine {
 
@@ -21,6 +22,10 @@ public:
     KeyAt at(std::string_view key, Revision revision) const;
     KeysAt list(std::string_view prefix, std::string_view after, std::size_t limit,
                 Revision revision) const;
+    // The same without the key history. `prefix` starts with `pinned`, which is pinned at
+    // `revision`.
+    KeysAt list_pinned(const ListPins& pins, std::string_view pinned, std::string_view prefix,
+                       std::string_view after, std::size_t limit, Revision revision) const;
     KeyChanges changes(std::string_view key, Revision before, std::size_t limit) const;
     // Of a command executed after slot `applied`.
     RollBackPlan plan(const RollBack& command, Revision applied, FormatLevel level) const;

@@ -11,6 +11,7 @@ namespace gavel::statemachine {
 namespace {
 
 constexpr int versions_expired_per_command_max = 8;
+constexpr std::uint64_t version_groups = 512;
 
 // What a piece takes beside its texts, about, in memory: the value, its name in the order of being
 // forgotten, its place in the past. A number of our own and not a sizeof, as for the history.
@@ -32,6 +33,11 @@ Revision revision_of(const Versions::Piece& piece) {
 bool goes_before(const Versions::Turn& one, const Versions::Turn& other) {
     if (one.over != other.over) return one.over < other.over;
     return std::tie(one.record->key, one.revision) < std::tie(other.record->key, other.revision);
+}
+
+FairShare::Item item_of(const Versions::Turn& turn) {
+    return {
+        .age = turn.over, .name = turn.record->key, .serial = turn.revision, .weight = turn.bytes};
 }
 
 // It was deleted and put again at once, or not there before. `deleted` is the revision of the
@@ -60,6 +66,13 @@ std::uint64_t footprint(const PastVersion& version) {
     const KeyDeletion& deletion = *std::get<Ptr<KeyDeletion>>(version.change);
     return piece_overhead_bytes + deletion.key.size() + deletion.author.size() +
            deletion.reason.size() + deletion.identity.size();
+}
+
+Versions::Versions(const Limits& limits)
+    : limits_(limits),
+      older_(limits.version_bytes / version_groups),
+      gaps_(HistoryGap::Kind::key_history, limits.history_gaps) {
+    invariant(limits.versions_per_key > 0, "a past keeps its newest piece");
 }
 
 Ptr<KeyValue> Versions::note(Step& step, const Ptr<KeyValue>& before, const Ptr<KeyValue>& after) {
@@ -111,16 +124,17 @@ void Versions::bury(Step& step, Record& record, const Ptr<KeyValue>& last) {
 }
 
 void Versions::add(Step& step, Record& record, KeyRecord change) {
-    const Turn turn{step.revision, statemachine::revision_of(change), step.age_clock, &record};
+    Turn turn{step.revision, statemachine::revision_of(change), step.age_clock, &record};
     auto version = std::make_shared<const PastVersion>(
         PastVersion{.change = std::move(change), .over = turn.over, .over_at = turn.over_at});
     const std::uint64_t hash = step.rows.put(version_row(record.key, turn.revision), version);
 
-    bytes_ += footprint(*version);
+    turn.bytes = footprint(*version);
+    bytes_ += turn.bytes;
     if (!turns_.empty() && goes_before(turn, turns_.back())) is_in_order_ = false;
     record.past.push_back({std::move(version), hash, turns_.insert(turns_.end(), turn)});
     note_end(record);
-    if (record.past.size() > limits_.versions_per_key) forget_first(step, record);
+    if (record.past.size() > limits_.versions_per_key) raise_floor(step, take_first(step, record));
 }
 
 // A command may change its keys in any order, so its turns are sorted once it has made them all.
@@ -143,22 +157,58 @@ void Versions::expire(Step& step) {
 
 void Versions::make_room(Step& step) {
     put_in_order();
-    for (std::size_t i = 0; i < versions_shed_per_command && !turns_.empty(); ++i)
-        forget_next(step);
+    for (std::size_t left = versions_shed_per_command; left > 0 && !turns_.empty();) {
+        move_boundary();
+        left -= evict(step, left);
+    }
 }
 
 std::size_t Versions::count_oldest(std::uint64_t bytes) const {
     std::size_t count = 0;
     std::uint64_t freed = 0;
     for (auto turn = turns_.begin(); turn != turns_.end() && freed < bytes; ++turn, ++count) {
-        freed += footprint(*std::ranges::find(turn->record->past, turn, &Piece::turn)->version);
+        freed += turn->bytes;
     }
     return count;
 }
 
 void Versions::trim(Step& step) {
     put_in_order();
-    while (bytes_ > limits_.version_bytes) forget_next(step);
+    for (move_boundary(); bytes_ > limits_.version_bytes; move_boundary()) evict(step, SIZE_MAX);
+}
+
+// The boundary moves both ways, so that it depends only on the pieces, as it does after a load.
+void Versions::move_boundary() {
+    const std::uint64_t newest_bytes_max = limits_.version_bytes / 4;
+    while (bytes_ - older_.weight() > newest_bytes_max) {
+        const auto turn = newest_older_ ? std::next(*newest_older_) : turns_.begin();
+        turn->is_older = true;
+        older_.add(item_of(*turn));
+        newest_older_ = turn;
+    }
+    while (newest_older_ &&
+           bytes_ - older_.weight() + (*newest_older_)->bytes <= newest_bytes_max) {
+        const auto turn = *newest_older_;
+        turn->is_older = false;
+        older_.remove(item_of(*turn));
+        newest_older_ = turn != turns_.begin() ? std::optional(std::prev(turn)) : std::nullopt;
+    }
+}
+
+std::size_t Versions::evict(Step& step, std::size_t most) {
+    if (step.level < fair_history_level || !newest_older_) {
+        forget_next(step);
+        return 1;
+    }
+    auto items = older_.victims().items;
+    items.resize(std::min(items.size(), most));
+    GapSummary all;
+    for (const FairShare::Item& item : items) {
+        const GapSummary gap = take_first(step, **records_.find(item.name));
+        if (gap.pattern) all.add(*gap.pattern, gap.through);
+    }
+    raise_floor(step, all);
+    return items.size();
 }
 
 // The deletion of a key that is gone stays. Without it the floor of all keys would rise.
@@ -167,13 +217,11 @@ std::size_t Versions::erase(Step& step, std::string_view key, bool is_present) {
     if (found == nullptr) return 0;
     Record& record = **found;
     std::size_t values = 0;
-    const Revision floor = floor_;
     for (auto left = record.past.size() - (record.ends_in_deletion && !is_present ? 1 : 0);
          left > 0; --left) {
         if (!is_deletion(record.past.front().version->change)) ++values;
-        forget_first(step, record);
+        take_first(step, record);  // A key that is there tells itself from when on it is known.
     }
-    floor_ = floor;  // A key that is there tells itself from when on it is known.
     return values;
 }
 
@@ -181,51 +229,50 @@ void Versions::forget_next(Step& step) {
     invariant(!turns_.empty(), "a past that is empty takes no room");
     Record& record = *turns_.front().record;
     invariant(record.past.front().turn == turns_.begin(), "a past is forgotten from its beginning");
-    forget_first(step, record);
-    prefetch_next_turns();
+    raise_floor(step, take_first(step, record));
 }
 
-// The oldest pieces have long left the cache, and each is five pointers deep. So each call follows
-// one more pointer of each of the next five.
-[[gnu::always_inline]] inline void Versions::prefetch_next_turns() const {
-    constexpr std::size_t depth = 6;
-    if (turns_.size() < depth) return;
-    const auto old_value = [](const Turn& turn) {
-        return std::get_if<Ptr<KeyValue>>(&turn.record->past.front().version->change);
-    };
-    auto turn = turns_.begin();
-    if (const auto* value = old_value(*turn)) {
-        prefetch((*value)->key.data(), 1);
-        (*value)->value.prefetch_head();
-    }
-    if (const auto* value = old_value(*++turn)) prefetch_shared(*value);
-    prefetch_shared((++turn)->record->past.front().version);
-    (++turn)->record->prefetch_parts();
-    prefetch((++turn)->record, sizeof(Record));
-    prefetch(&*++turn, sizeof(Turn));
-}
-
-void Versions::forget_first(Step& step, Record& record) {
+GapSummary Versions::take_first(Step& step, Record& record) {
     const Piece first = std::move(record.past.front());
     const Revision revision = first.turn->revision;
     record.past.erase(record.past.begin());
     // Only the pieces count against the limit, and not the room that a busy key once needed.
     if (record.past.size() * 4 <= record.past.capacity() && !record.past.empty())
         record.past.shrink_to_fit();
+    if (first.turn->is_older) older_.remove(item_of(*first.turn));
+    if (newest_older_ && *newest_older_ == first.turn) {
+        newest_older_ =
+            first.turn != turns_.begin() ? std::optional(std::prev(*newest_older_)) : std::nullopt;
+    }
+    bytes_ -= first.turn->bytes;
     turns_.erase(first.turn);
-    bytes_ -= footprint(*first.version);
     step.rows.erase(version_row(record.key, revision), first.hash);
-    if (!record.past.empty()) return;
-    if (record.ends_in_deletion) floor_ = std::max(floor_, revision);
+    GapSummary gap;
+    if (!record.past.empty()) return gap;
+    if (record.ends_in_deletion) gap.add(exact_pattern(record.key), revision);
     note_end(record);
     records_.erase(record.key);
+    return gap;
+}
+
+void Versions::raise_floor(Step& step, const GapSummary& gap) {
+    if (!gap.pattern) return;
+    if (step.level >= fair_history_level) {
+        gaps_.start(step, floor_);
+        gaps_.record(step, gap);
+    }
+    floor_ = std::max(floor_, gap.through);
+}
+
+Revision Versions::floor(std::string_view prefix) const {
+    return gaps_.has_started() ? gaps_.floor(prefix) : floor_;
 }
 
 void Versions::load(Ptr<PastVersion> version, std::uint64_t hash) {
     Record& record = record_of(name_of(version->change));
-    bytes_ += footprint(*version);
     const Turn turn{version->over, statemachine::revision_of(version->change), version->over_at,
-                    &record};
+                    &record, footprint(*version)};
+    bytes_ += turn.bytes;
     record.past.push_back({std::move(version), hash, turns_.insert(turns_.end(), turn)});
 }
 
@@ -253,6 +300,7 @@ bool Versions::finish_load(Revision floor) {
                                         : goes_before(*one.second, *other.second);
     });
     for (const auto& [over, turn] : order) turns_.splice(turns_.end(), turns_, turn);
+    move_boundary();
     return true;
 }
 
@@ -288,7 +336,8 @@ void Versions::visit_pasts(const std::function<void(const Named&)>& visit) const
     }
 }
 
-KeyAt Versions::at(const Ptr<KeyValue>& present, const Past* past, Revision revision) const {
+KeyAt Versions::at(std::string_view key, const Ptr<KeyValue>& present, const Past* past,
+                   Revision revision) const {
     if (present && present->modified <= revision) return {present, true};
     if (past != nullptr) {
         const auto later = std::ranges::upper_bound(
@@ -298,22 +347,24 @@ KeyAt Versions::at(const Ptr<KeyValue>& present, const Past* past, Revision revi
             return {put != nullptr ? *put : nullptr, true};
         }
     }
-    return {nullptr, revision >= known_from(present, past)};
+    return {nullptr, revision >= known_from(key, present, past)};
 }
 
-Revision Versions::known_from(const Ptr<KeyValue>& present, const Past* past) const {
+Revision Versions::known_from(std::string_view key, const Ptr<KeyValue>& present,
+                              const Past* past) const {
     if (past != nullptr && is_deletion(past->front().version->change)) {
         return revision_of(past->front());
     }
     const Ptr<KeyValue>& oldest =
         past != nullptr ? std::get<Ptr<KeyValue>>(past->front().version->change) : present;
-    if (!oldest) return floor_;
+    if (!oldest) return floor(exact_pattern(key));
     if (oldest->created != oldest->modified) return oldest->modified;
     if (oldest->deleted_before != 0) return oldest->deleted_before;
-    return std::min(floor_, oldest->created);
+    return std::min(floor(exact_pattern(key)), oldest->created);
 }
 
 void Versions::append_rows(std::vector<Row>& rows) const {
+    gaps_.append_rows(rows);
     visit_pasts([&rows](const Named& one) {
         for (const Piece& piece : *one.past) {
             rows.push_back({version_row(one.key, revision_of(piece)), piece.version});
@@ -347,6 +398,12 @@ void Versions::check_invariants() const {
     invariant(count == turns_.size(), "nothing else has a turn");
     invariant(bytes == bytes_, "the bytes of the past are counted");
     invariant(bytes_ <= limits_.version_bytes, "the past keeps to its size");
+    std::uint64_t older_bytes = 0;
+    for (const Turn& turn : turns_) older_bytes += turn.is_older ? turn.bytes : 0;
+    invariant(
+        older_bytes == older_.weight() && std::ranges::is_partitioned(turns_, &Turn::is_older),
+        "the older pieces come first, and are counted");
+    gaps_.check_invariants(floor_);
 }
 
 }  // namespace gavel::statemachine

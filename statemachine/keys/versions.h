@@ -6,15 +6,17 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "base/invariant.h"
 #include "base/prefetch.h"
 #include "statemachine/containers/name_index.h"
 #include "statemachine/keys/past.h"
 #include "statemachine/limits.h"
+#include "statemachine/retention/fair_share.h"
+#include "statemachine/retention/history_gaps.h"
 #include "statemachine/step.h"
 
 namespace gavel::statemachine {
@@ -29,6 +31,10 @@ std::uint64_t footprint(const PastVersion& version);
 // known: a value that is no creation had one before it, a deletion had one, and a creation names
 // the deletion it followed. Only where a deletion goes and nothing is left does the floor rise,
 // which stands for all the keys of which nothing is known.
+//
+// Below level 8 the oldest pieces are forgotten first. From then on the newest quarter of the limit
+// is always kept, and the heaviest prefix loses its older pieces first. Gaps record for which names
+// the floor has risen.
 class Versions {
 public:
     struct Record;
@@ -39,6 +45,8 @@ public:
         Revision revision{};
         TimeMs over_at{};
         Record* record{};
+        std::uint64_t bytes{};
+        bool is_older{};  // It is outside the newest quarter, and in `older_`.
     };
     struct Piece {
         Ptr<PastVersion> version{};
@@ -58,9 +66,7 @@ public:
         }
     };
 
-    explicit Versions(const Limits& limits) : limits_(limits) {
-        invariant(limits.versions_per_key > 0, "a past keeps its newest piece");
-    }
+    explicit Versions(const Limits& limits);
 
     // A key is changed, once by a command; null: it was not there, or is not any more. Returns what
     // is to take the place of `after`: of one that is created it says which deletion it follows.
@@ -68,19 +74,22 @@ public:
 
     // Forgets what is too old, a few at a time, so that no command has much to do.
     void expire(Step& step);
-    // Room is spared: forgets the oldest, some at a time, whatever there is.
+    // Room is spared: forgets some at a time, whatever there is.
     void make_room(Step& step);
-    // Forgets the oldest while there is too much: no more than what commands have added. Each
+    // Forgets while there is too much: no more than what commands have added. Each
     // command ends with it.
     void trim(Step& step);
     // Forgets all old values of one key, and gives their number.
     std::size_t erase(Step& step, std::string_view key, bool is_present);
 
     void load(Ptr<PastVersion> version, std::uint64_t hash);
+    void load(Ptr<HistoryGap> gap, std::uint64_t hash) { gaps_.load(std::move(gap), hash); }
     // Called once all is loaded. False: no commands can have left this.
     [[nodiscard]] bool finish_load(Revision floor);
 
     Revision floor() const { return floor_; }
+    // The same for the keys with a prefix. It is never above floor().
+    Revision floor(std::string_view prefix) const;
     std::uint64_t bytes() const { return bytes_; }
     std::size_t size() const { return turns_.size(); }
     // How many of the oldest versions it takes to free this many bytes.
@@ -105,9 +114,10 @@ public:
     void visit_pasts(const std::function<void(const Named&)>& visit) const;
     // What the key was at a revision that is not above the applied slot. `present` is null when it
     // is not there now, `past` when nothing is kept of it.
-    KeyAt at(const Ptr<KeyValue>& present, const Past* past, Revision revision) const;
+    KeyAt at(std::string_view key, const Ptr<KeyValue>& present, const Past* past,
+             Revision revision) const;
     // From there on, what the key was is known.
-    Revision known_from(const Ptr<KeyValue>& present, const Past* past) const;
+    Revision known_from(std::string_view key, const Ptr<KeyValue>& present, const Past* past) const;
 
     void append_rows(std::vector<Row>& rows) const;
     void check_invariants() const;
@@ -122,9 +132,13 @@ private:
     void bury(Step& step, Record& record, const Ptr<KeyValue>& last);
     void add(Step& step, Record& record, KeyRecord change);
     void put_in_order();
-    void forget_first(Step& step, Record& record);
+    void move_boundary();
+    // Returns the gap that this leaves, which is empty unless the key's last deletion is gone.
+    GapSummary take_first(Step& step, Record& record);
+    void raise_floor(Step& step, const GapSummary& gap);
     void forget_next(Step& step);
-    void prefetch_next_turns() const;
+    // Forgets up to `most` pieces, and at least one. Returns their number.
+    std::size_t evict(Step& step, std::size_t most);
 
     const Limits& limits_;
     NameIndex<std::unique_ptr<Record>, NameOfRecord> records_;
@@ -134,6 +148,10 @@ private:
     bool is_in_order_ = true;  // False only within a command.
     std::uint64_t bytes_{};
     Revision floor_{};
+    FairShare older_;
+    std::optional<std::list<Turn>::iterator>
+        newest_older_;  // The older turns are a prefix of turns_.
+    HistoryGaps gaps_;
 };
 
 }  // namespace gavel::statemachine

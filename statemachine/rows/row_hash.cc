@@ -125,6 +125,11 @@ struct Fields {
         digest.text(delay.key).number(delay.begun).number(unsigned_of(delay.delay));
     }
 
+    void add(const HistoryGap& gap) {
+        static_assert(fields_of<HistoryGap> == 3);
+        digest.number(ordinal(gap.kind)).text(gap.pattern).number(gap.through);
+    }
+
     void add(const KeyDeletion& deletion) {
         static_assert(fields_of<KeyDeletion> == 7);
         digest.text(deletion.key).number(deletion.revision).number(deletion.version);

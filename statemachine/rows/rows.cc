@@ -18,8 +18,8 @@ namespace gavel::statemachine {
 
 namespace {
 
-constexpr auto table_max = static_cast<std::size_t>(Table::writes);
-static_assert(is_last_enumerator<Table::writes>);
+constexpr auto table_max = static_cast<std::size_t>(Table::gaps);
+static_assert(is_last_enumerator<Table::gaps>);
 
 // The most significant byte first: bytewise order is numeric order.
 template <std::size_t width>
@@ -92,6 +92,10 @@ RowKey key_row(std::string_view key) { return {Table::keys, std::string(key)}; }
 RowKey delay_row(std::string_view key) { return {Table::delays, std::string(key)}; }
 
 RowKey history_row(Revision revision) { return {Table::history, big_endian<8>(revision)}; }
+
+RowKey gap_row(const HistoryGap& gap) {
+    return {Table::gaps, (gap.kind == HistoryGap::Kind::watch_history ? 'w' : 'k') + gap.pattern};
+}
 
 RowKey version_row(std::string_view key, Revision revision) {
     RowKey row{Table::versions};

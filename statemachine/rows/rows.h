@@ -18,6 +18,7 @@ RowKey holder_row(const Holder& holder);
 RowKey key_row(std::string_view key);
 RowKey delay_row(std::string_view key);
 RowKey history_row(Revision revision);
+RowKey gap_row(const HistoryGap& gap);
 RowKey version_row(std::string_view key, Revision revision);
 RowKey request_row(const RequestId& request, std::uint64_t window);
 RowKey idempotency_row(std::string_view key, IdentityId owner = anonymous_id);

@@ -250,6 +250,7 @@ constexpr std::array must_be_reached{
     "watch found its position compacted",
     "watch resumed",
     "watch resumed at a bookmark",
+    "watch resumed from retained changes",
     "watch resumed over a snapshot",
     "watch snapshot broken off",
     "watch snapshot followed a change",

@@ -55,6 +55,10 @@ void set_limits(Settings& settings, Prng& prng) {
     }
     if (prng.chance(30)) settings.state_limits.request_window = prng.between(8, 64);
     if (prng.chance(50)) settings.state_limits.history_changes = prng.between(4, 64);
+    if (settings.seed % 4 != 0)
+        settings.state_limits.retained_history_bytes = settings.seed % 37 * 1'000;
+    if (settings.seed % 3 == 0) settings.state_limits.history_gaps = 1 + settings.seed % 11;
+    if (settings.seed % 5 == 0) settings.state_limits.retained_history_ms = 3'000;
 }
 
 void set_network(Settings& settings, Prng& prng) {

@@ -1,5 +1,7 @@
 #include "tests/simulation/watcher.h"
 
+#include <algorithm>
+
 #include "tests/simulation/failure.h"
 #include "tests/simulation/world.h"
 
@@ -80,7 +82,7 @@ void Watcher::move_on_later(std::uint64_t attachment, const Again& again) {
 
 void Watcher::catch_up(Member& member, const Machine& machine) {
     heard_ = machine.applied();
-    const bool compacted = since_ < machine.globals().history_floor;
+    const bool compacted = since_ < filter_.history_floor(machine);
     if (compacted) world_.counters().count("watch found its position compacted");
     // Now and then it forgets everything, as one that has just come.
     if (compacted || prng_.chance(10)) {
@@ -96,12 +98,16 @@ void Watcher::catch_up(Member& member, const Machine& machine) {
             world_.counters().count("watch resumed over a snapshot");
         }
     }
+    // Up to this revision the history may lack changes that the filter does not match.
+    const statemachine::Revision floor = machine.globals().history_floor;
+    if (since_ < floor) world_.counters().count("watch resumed from retained changes");
     for (const auto& change : machine.history(since_, 1'000'000)) {
-        world_.observer().on_watched(since_, *change);
+        world_.observer().on_watched(std::max(since_, std::min(floor, change->revision - 1)),
+                                     *change);
         learn(known_, *change);
         stand_at(change->revision);
     }
-    world_.observer().on_watched_all(since_, machine.applied());
+    world_.observer().on_watched_all(std::max(since_, floor), machine.applied());
     stand_at(machine.applied());
 }
 

@@ -55,7 +55,7 @@ inline constexpr auto timed_limits =
          {"idempotency_ms", &Limits::idempotency_ms},
          {"idempotency_least_ms", &Limits::idempotency_least_ms}});
 inline constexpr std::size_t access_limits = 4;
-inline constexpr std::size_t sequence_limits = 3;
+inline constexpr std::size_t sequence_limits = 6;
 static_assert(sizeof(Limits) <= 8 * (counted_limits.size() + timed_limits.size() + access_limits +
                                      sequence_limits),
               "a new limit needs its name here");
@@ -84,6 +84,9 @@ void for_each_sequence_limit(Visit visit) {
         visit("idempotency_bytes", &Of::idempotency_bytes);
         visit("idempotency_reserve_bytes", &Of::idempotency_reserve_bytes);
         visit("client_bytes", &Of::client_bytes);
+        visit("retained_history_bytes", &Of::retained_history_bytes);
+        visit("retained_history_ms", &Of::retained_history_ms);
+        visit("history_gaps", &Of::history_gaps);
     }
 }
 

@@ -118,9 +118,10 @@ TEST(PastList, EndsWhenItsRevisionIsForgotten) {
     Desk desk({}, {.versions_per_key = 1});
     for (const char* key : {"a", "b"}) desk.gateway.put(key, "1");
     const std::string cursor = desk.get("/v1/config?limit=1")->json()["next_cursor"];
-    for (int i = 0; i < 2; ++i) desk.put("/v1/config/b", "2");
+    Desk other_member({}, {.versions_per_key = 1});  // Only the first member has pinned the list.
+    for (const char* key : {"a", "b", "b", "b"}) other_member.gateway.put(key, "1");
 
-    const auto second = desk.get("/v1/config?limit=1&cursor=" + cursor);
+    const auto second = other_member.get("/v1/config?limit=1&cursor=" + cursor);
 
     EXPECT_EQ(second->code(), "compacted");
     EXPECT_EQ(second->json()["key"], "b");

@@ -21,12 +21,12 @@ TEST(HistoryPiece, EndsWithTheRevisionThatReachesItsBytes) {
     const statemachine::PutKey put{.key = "k", .value = Bytes(std::string(100'000, 'v'))};
     for (int i = 0; i < 20; ++i) state.apply(state.applied() + 1, {.command = put});
 
-    const auto piece = HistoryPiece::read(state, 2, 250'000);
+    const auto piece = HistoryPiece::read(state, {.prefixes = {""}}, 2, 250'000);
 
     EXPECT_EQ(piece.changes.size(), 3U);
     EXPECT_EQ(piece.through, 5U);
     EXPECT_FALSE(piece.is_last);
-    EXPECT_TRUE(HistoryPiece::read(state, 17, 250'000).is_last);
+    EXPECT_TRUE(HistoryPiece::read(state, {.prefixes = {""}}, 17, 250'000).is_last);
 }
 
 TEST(HistoryPiece, EndsWithTheRevisionThatReachesItsEvents) {
@@ -36,7 +36,7 @@ TEST(HistoryPiece, EndsWithTheRevisionThatReachesItsEvents) {
         many.then.emplace_back(statemachine::PutOperation{.key = std::to_string(i)});
     for (int i = 0; i < 100; ++i) state.apply(state.applied() + 1, {.command = many});
 
-    const auto piece = HistoryPiece::read(state, 0, SIZE_MAX);
+    const auto piece = HistoryPiece::read(state, {.prefixes = {""}}, 0, SIZE_MAX);
 
     EXPECT_EQ(piece.through, 16U);
     EXPECT_FALSE(piece.is_last);

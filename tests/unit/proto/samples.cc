@@ -486,6 +486,8 @@ std::vector<std::pair<Table, RowValue>> row_samples() {
                                                  .delayed_since = 1'700'000'000'000,
                                                  .delay_ends = 1'700'000'000'500}));
     }
+    rows.emplace_back(Table::gaps, std::make_shared<const HistoryGap>(
+                                       HistoryGap{HistoryGap::Kind::key_history, "app/", 9}));
     rows.emplace_back(Table::writes,
                       std::make_shared<const WriteRecord>(WriteRecord{
                           {1, 2, 3}, 4, 5, 6, 7, KeyPool::administration, KeyPut{8, true}}));

@@ -80,6 +80,8 @@ TEST(RowCodec, GivesBackEveryField) {
             EXPECT_TRUE(equal(*key, *decoded));
         } else if (const auto* delay = std::get_if<Ptr<KeyDelay>>(&value)) {
             EXPECT_TRUE(equal(*delay, *decoded));
+        } else if (const auto* gap = std::get_if<Ptr<HistoryGap>>(&value)) {
+            EXPECT_TRUE(equal(*gap, *decoded));
         } else if (const auto* write = std::get_if<Ptr<WriteRecord>>(&value)) {
             EXPECT_TRUE(equal(*write, *decoded));
         } else if (const auto* change = std::get_if<Ptr<Change>>(&value)) {

@@ -43,7 +43,10 @@ inline constexpr Limits tight{.sessions = 5,
                               .invitations = 1,
                               .idempotency_bytes = 1'000,
                               .idempotency_reserve_bytes = 300,
-                              .client_bytes = 600};
+                              .client_bytes = 600,
+                              .retained_history_bytes = 3'000,
+                              .retained_history_ms = 2'500,
+                              .history_gaps = 4};
 
 // Random commands over a handful of names, sessions and tokens, many of them senseless, some of
 // them repeats.

@@ -51,6 +51,9 @@ TEST(RowHash, DependsOnEachFieldThatConsulBrought) {
          [](Session& s) { s.consul->member = 1; },
          [](Session& s) { s.consul->deletes_keys = true; }, [](Session& s) { s.consul->ttl = "x"; },
          [](Session& s) { s.consul->lock_delay_ns = 1; }});
+    expect_told_apart<HistoryGap>(
+        {}, {[](HistoryGap& g) { g.kind = HistoryGap::Kind::key_history; },
+             [](HistoryGap& g) { g.pattern = "x"; }, [](HistoryGap& g) { g.through = 1; }});
     expect_told_apart<KeyDelay>({},
                                 {[](KeyDelay& d) { d.key = "x"; }, [](KeyDelay& d) { d.begun = 1; },
                                  [](KeyDelay& d) { d.delay = 1; }});

@@ -101,6 +101,8 @@ Limits limits_of(std::uint64_t seed) {
     limits.members = 4;
     limits.pending_epochs = 1;
     limits.removed_members = 1;
+    limits.history_gaps = 12;
+    limits.retained_history_ms = 60'000;
     if (seed % 4 == 2) return limits;
     limits.sessions = 9;
     limits.locks_held = 12;

@@ -1,0 +1,90 @@
+#include "statemachine/retention/fair_share.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/invariant.h"
+
+namespace gavel::statemachine {
+
+FairShare::Node& FairShare::Node::child(char byte) {
+    auto& found = children[static_cast<unsigned char>(byte)];
+    if (!found) found = std::make_unique<Node>();
+    return *found;
+}
+
+void FairShare::Node::merge() {
+    for (auto& [byte, node] : children) {
+        node->merge();
+        items.merge(node->items);
+    }
+    children.clear();
+    is_split = false;
+}
+
+void FairShare::split_if_heavy(Node& node, std::size_t depth) {
+    if (node.is_split || node.weight <= group_weight_) return;
+    node.is_split = true;
+    for (const Item& item : std::exchange(node.items, {})) {
+        Node& target = item.name.size() == depth ? node : node.child(item.name[depth]);
+        if (&target != &node) target.weight += item.weight;
+        target.items.insert(target.items.end(), item);
+    }
+    for (auto& [byte, child] : node.children) split_if_heavy(*child, depth + 1);
+}
+
+void FairShare::add(const Item& item) {
+    Node* node = &root_;
+    std::size_t depth = 0;
+    for (; node->is_split && depth < item.name.size(); ++depth) {
+        node->weight += item.weight;
+        node = &node->child(item.name[depth]);
+    }
+    node->weight += item.weight;
+    node->items.insert(node->items.end(), item);
+    split_if_heavy(*node, depth);
+}
+
+void FairShare::remove(const Item& item) {
+    Node* node = &root_;
+    for (std::size_t depth = 0;; ++depth) {
+        node->weight -= item.weight;
+        // Merging only at half a group keeps a node from splitting and merging in turns.
+        if (node->is_split && node->weight <= group_weight_ / 2) node->merge();
+        if (!node->is_split || depth == item.name.size()) break;
+        Node& child = node->child(item.name[depth]);
+        if (child.weight == item.weight) {
+            node->children.erase(static_cast<unsigned char>(item.name[depth]));
+            return;
+        }
+        node = &child;
+    }
+    const std::size_t removed = node->items.erase(item);
+    invariant(removed == 1, "only an item that was added is removed");
+}
+
+FairShare::Victims FairShare::victims() {
+    invariant(root_.weight > 0, "an empty share has no victims");
+    Victims victims;
+    Node* node = &root_;
+    while (node->weight > group_weight_ && !node->children.empty()) {
+        std::uint64_t own_weight = node->weight;
+        for (const auto& [byte, child] : node->children) own_weight -= child->weight;
+        const auto& [byte, heaviest] = *std::ranges::max_element(
+            node->children, {}, [](const auto& child) { return child.second->weight; });
+        if (own_weight >= heaviest->weight) break;
+        victims.prefix.push_back(static_cast<char>(byte));
+        node = heaviest.get();
+    }
+    if (node->weight <= group_weight_) node->merge();
+
+    std::uint64_t taken = 0;
+    for (const Item& item : node->items) {
+        victims.items.push_back(item);
+        taken += item.weight;
+        if (taken >= group_weight_ / 4) break;
+    }
+    return victims;
+}
+
+}  // namespace gavel::statemachine

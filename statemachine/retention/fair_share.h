@@ -1,0 +1,65 @@
+#pragma once
+
+#include <absl/container/btree_set.h>
+
+#include <boost/container/flat_map.hpp>
+#include <compare>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "statemachine/types.h"
+
+namespace gavel::statemachine {
+
+// Finds the name prefix that takes the most of a shared budget, so that it can be trimmed first.
+//
+// The search starts at the empty prefix and appends the byte with the most weight behind it, until
+// the prefix weighs at most `group_weight` or is a complete name. The result depends only on the
+// items, not on the order in which they were added or removed, so all members agree on it.
+class FairShare {
+public:
+    struct Item {
+        Revision age{};           // Items are evicted in the order of `age`, `name` and `serial`.
+        std::string_view name{};  // The owner keeps this text alive.
+        std::uint64_t serial{};
+        std::uint64_t weight{};  // This is above zero.
+        auto operator<=>(const Item&) const = default;
+    };
+    struct Victims {
+        std::string prefix{};
+        std::vector<Item> items{};  // Oldest first.
+    };
+
+    explicit FairShare(std::uint64_t group_weight) : group_weight_(group_weight) {}
+
+    void add(const Item& item);
+    void remove(const Item& item);
+    std::uint64_t weight() const { return root_.weight; }
+
+    // Returns the heaviest prefix and its oldest items: a quarter of a group, and at least one.
+    // Evicting several at once spreads the cost of the search. The share must not be empty.
+    Victims victims();
+
+private:
+    // A node holds all items with its prefix until they outweigh a group. It is then split: it
+    // keeps the items whose name equals the prefix, and passes the others to its children.
+    struct Node {
+        std::uint64_t weight{};  // This includes the children.
+        bool is_split{};
+        absl::btree_set<Item> items{};
+        boost::container::flat_map<unsigned char, std::unique_ptr<Node>> children{};
+
+        Node& child(char byte);
+        void merge();
+    };
+
+    void split_if_heavy(Node& node, std::size_t depth);
+
+    std::uint64_t group_weight_;
+    Node root_;
+};
+
+}  // namespace gavel::statemachine

@@ -1,0 +1,292 @@
+// These tests cover what a busy client can and cannot push out of the two histories.
+
+#include <gtest/gtest.h>
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "base/prng.h"
+#include "statemachine/machine.h"
+#include "statemachine/retention/list_pins.h"
+#include "tests/unit/statemachine/chance.h"
+#include "tests/unit/statemachine/driver.h"
+
+namespace gavel::statemachine {
+namespace {
+
+// The histories have a sixteenth of their real size, or less.
+constexpr Limits small_histories{.history_changes = 256,
+                                 .history_bytes = 1U << 20,
+                                 .version_bytes = 2U << 20,
+                                 .retained_history_bytes = 1U << 20};
+
+// Unlike Driver, this does not check the whole state after each of its many commands.
+class BusyMachine {
+public:
+    explicit BusyMachine(FormatLevel level = newest_level) {
+        run(RaiseLevel{level, state.globals().epochs.back().number});
+    }
+    Revision run(Command command) {
+        last = state.apply(state.applied() + 1, {.stamp = now, .command = std::move(command)});
+        return state.applied();
+    }
+    Revision put(const std::string& key, std::size_t size = 8) {
+        return run(PutKey{.key = key, .value = Bytes(std::string(size, 'v'))});
+    }
+    Revision watch_floor(const std::string& prefix) const {
+        return state.history_floor({Subject::Kind::key, prefix}, true);
+    }
+    std::vector<Revision> changes_of(const std::string& prefix, Revision since) const {
+        std::vector<Revision> found;
+        for (const auto& change : state.history(since, SIZE_MAX)) {
+            const auto [kind, name] = subject_of(change->events.front().body);
+            if (kind == Subject::Kind::key && name.starts_with(prefix))
+                found.push_back(change->revision);
+        }
+        return found;
+    }
+
+    Machine state{small_histories, 8, {{.id = 1, .name = "n1"}}};
+    TimeMs now = 1'700'000'000'000;
+    Applied last;
+};
+
+struct Flood {
+    const char* name;
+    std::function<void(BusyMachine&, std::uint64_t)> step;
+};
+
+std::vector<Flood> floods() {
+    const auto create_and_delete = [](BusyMachine& machine, const std::string& key) {
+        machine.put(key);
+        machine.run(DeleteKey{.key = key});
+    };
+    return {
+        {"OneKey", [](BusyMachine& m, std::uint64_t) { m.put("teams/b/counter"); }},
+        {"LargeValues", [](BusyMachine& m, std::uint64_t) { m.put("teams/b/blob", 40'000); }},
+        {"KeysInTheSameFolder",
+         [](BusyMachine& m, std::uint64_t i) { m.put("teams/k" + std::to_string(i % 500)); }},
+        {"Queue",
+         [=](BusyMachine& m, std::uint64_t i) {
+             create_and_delete(m, "teams/b/" + std::to_string(1'000'000 + i));
+         }},
+        {"TopLevelFolders",
+         [=](BusyMachine& m, std::uint64_t i) {
+             create_and_delete(m, std::to_string(Prng(i).next()) + "/state");
+         }},
+        {"TransactionsAcrossPrefixes",
+         [](BusyMachine& m, std::uint64_t i) {
+             Transact both;
+             for (const char* prefix : {"data/", "teams/b/index/"})
+                 both.then.emplace_back(PutOperation{.key = prefix + std::to_string(i % 3'000)});
+             m.run(both);
+         }},
+        {"Locks", [](BusyMachine& m, std::uint64_t i) {
+             m.run(OpenSession{.ttl = 15'000});
+             const SessionId session = std::get<SessionOpened>(m.last.outcome).session;
+             m.run(AcquireLock{.name = "teams/b/" + std::to_string(i), .session = session});
+             m.run(EndSession{.session = session});
+         }}};
+}
+
+class Flooded : public testing::TestWithParam<Flood> {};
+
+TEST_P(Flooded, NeighbourKeepsItsWatchAndKeyHistoryForTenMinutes) {
+    BusyMachine machine;
+    machine.put("teams/a/gone");
+    const Revision start = machine.put("teams/a/db");
+    std::vector<Revision> own{machine.run(DeleteKey{.key = "teams/a/gone"})};
+
+    constexpr std::uint64_t steps = 10'000;
+    for (std::uint64_t i = 0; i < steps; ++i) {
+        machine.now += 600'000 / steps;
+        GetParam().step(machine, i);
+        if (i % 200 == 0) own.push_back(machine.put("teams/a/db"));
+    }
+
+    machine.state.check_invariants();
+    ASSERT_GT(machine.state.globals().history_floor, own[own.size() - 3]);
+    EXPECT_LE(machine.watch_floor("teams/a/"), start);
+    EXPECT_LE(machine.watch_floor("teams/idle/"), start);
+    EXPECT_EQ(machine.changes_of("teams/a/", start), own);
+    EXPECT_LT(machine.state.history(0, SIZE_MAX).size(), 3'000U);
+    machine.run(RollBack{.target = "teams/a/", .is_prefix = true, .to = start});
+    EXPECT_NE(machine.state.key("teams/a/gone"), nullptr);
+}
+
+INSTANTIATE_TEST_SUITE_P(By, Flooded, testing::ValuesIn(floods()),
+                         [](const auto& info) { return info.param.name; });
+
+TEST(Retention, TheHeaviestPrefixKeepsItsRecentHistoryAndLearnsOfTheRest) {
+    BusyMachine machine;
+    const Revision start = machine.put("queue/0");
+    Revision recent = 0;
+    for (int i = 0; i < 5'000; ++i) {
+        machine.run(DeleteKey{.key = "queue/" + std::to_string(i)});
+        const Revision revision = machine.put("queue/" + std::to_string(i + 1));
+        if (i == 4'900) recent = revision;
+    }
+
+    EXPECT_GT(machine.watch_floor("queue/"), start);
+    EXPECT_LE(machine.watch_floor("queue/"), recent);
+    EXPECT_TRUE(machine.state.keys_at("queue/", "", 10, start).forgotten);
+    EXPECT_EQ(machine.state.keys_at("queue/", "", 10, recent).keys.size(), 1U);
+}
+
+TEST(Retention, ChangesThatWereDiscardedBeforeTheUpgradeStayDiscarded) {
+    BusyMachine machine(fair_history_level - 1);
+    const Revision lost = machine.put("app/db");
+    for (int i = 0; i < 300; ++i) machine.put("other");
+    machine.run(RaiseLevel{fair_history_level, machine.state.globals().epochs.back().number});
+    const Revision floor = machine.state.globals().history_floor;
+
+    for (int i = 0; i < 300; ++i) machine.put("other");
+
+    EXPECT_GT(floor, lost);
+    EXPECT_EQ(machine.watch_floor("app/"), floor);
+}
+
+TEST(Retention, OlderChangesExpireAfterAnHourButAnIdlePrefixStillResumes) {
+    BusyMachine machine;
+    const Revision changed = machine.put("app/db");
+    for (int i = 0; i < 300; ++i) machine.put("other");
+    ASSERT_LT(machine.watch_floor("app/"), changed);
+
+    machine.now += 3'600'000;
+    machine.put("other");
+
+    EXPECT_EQ(machine.watch_floor("app/"), changed);
+    EXPECT_LT(machine.watch_floor("idle/"), changed);
+}
+
+TEST(Retention, ErasingAKeysHistoryRemovesEveryCopyAndSparesOtherKeys) {
+    BusyMachine machine;
+    const Revision other = machine.put("app/db");
+    machine.put("secret");
+    for (int i = 0; i < 300; ++i) machine.put("noise");
+    const Revision pinned = machine.put("secret");
+    machine.state.pin_list("");
+    const Revision present = machine.put("secret");
+
+    machine.run(ErasePast{.key = "secret"});
+
+    EXPECT_EQ(machine.changes_of("secret", 0), std::vector{present});
+    EXPECT_EQ(machine.watch_floor("secret"), pinned);
+    EXPECT_FALSE(machine.state.renew_list_pin("", pinned));
+    EXPECT_LT(machine.watch_floor("app/"), other);
+}
+
+TEST(Retention, EveryChangeAboveTheFloorOfItsSubjectIsKept) {
+    std::size_t below_overall_floor = 0;
+    for (std::uint64_t seed = 1; seed <= 6; ++seed) {
+        Chance chance(seed, newest_level);
+        Limits limits = tight;
+        limits.history_gaps = 4 * seed;
+        limits.retained_history_bytes = 8'000;
+        limits.retained_history_ms = 60'000;
+        Driver driver(limits);
+        std::vector<Event> events;
+        for (int i = 1; i <= 1'500; ++i) {
+            const Machine& state = driver.machine();
+            for (Event& event : driver.run(chance.entry(state)).events)
+                events.push_back(std::move(event));
+            if (i % 25 != 0) continue;
+            driver.restart();
+            for (const Event& event : events) {
+                const Subject subject = subject_of(event.body);
+                const Revision floor = state.history_floor(subject, false);
+                ASSERT_GE(state.history_floor({subject.kind, subject.name.substr(0, 1)}, true),
+                          floor);
+                if (event.revision <= floor) continue;
+                ASSERT_EQ(state.history(event.revision - 1, 1).at(0)->revision, event.revision);
+                if (event.revision <= state.globals().history_floor) ++below_overall_floor;
+            }
+        }
+    }
+    EXPECT_GT(below_overall_floor, 100U);
+}
+
+TEST(ListPin, ListsItsRevisionWhateverIsWrittenBetweenPages) {
+    for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+        Prng prng(seed);
+        BusyMachine machine;
+        const auto write = [&](int count) {
+            for (int i = 0; i < count; ++i) {
+                const std::string key =
+                    (prng.chance(80) ? "app/" : "b/") + std::to_string(prng.below(400));
+                prng.chance(60) ? machine.put(key, 3'000) : machine.run(DeleteKey{.key = key});
+            }
+        };
+        write(500);
+        machine.state.pin_list("app/");
+        write(50);
+        machine.state.pin_list("app/");
+        const Revision revision = machine.state.applied();
+        const auto expected = machine.state.keys("app/", "", SIZE_MAX);
+
+        std::vector<Ptr<KeyValue>> listed;
+        for (KeysAt page{.more = true}; page.more;) {
+            write(300);
+            ASSERT_TRUE(machine.state.renew_list_pin("app/", revision));
+            page = machine.state.pinned_keys("app/", "app/", page.last, 20 * seed, revision);
+            listed.insert(listed.end(), page.keys.begin(), page.keys.end());
+        }
+
+        ASSERT_EQ(listed.size(), expected.size());
+        for (std::size_t i = 0; i < listed.size(); ++i) ASSERT_EQ(*listed[i], *expected[i]);
+    }
+}
+
+Ptr<KeyValue> pinned_value(const std::string& key, Revision modified, std::size_t size = 0) {
+    return std::make_shared<const KeyValue>(
+        KeyValue{.key = key, .value = Bytes(std::string(size, 'v')), .modified = modified});
+}
+
+TEST(ListPin, KeepsOneValueOfABusyKey) {
+    ListPins pins;
+    pins.pin("app/", 1);
+    pins.on_replaced(pinned_value("app/hot", 1), 2);
+    const std::uint64_t one = pins.bytes();
+
+    for (Revision revision = 2; revision < 100; ++revision)
+        pins.on_replaced(pinned_value("app/hot", revision), revision + 1);
+
+    EXPECT_GT(one, 0U);
+    EXPECT_EQ(pins.bytes(), one);
+}
+
+TEST(ListPin, ExpiresWhenIdleAndAtTheEndOfItsLifetime) {
+    ListPins pins;
+    pins.pin("idle/", 1);
+    pins.pin("used/", 1);
+    pins.on_replaced(pinned_value("used/a", 1), 2);
+    // The first command after a long pause starts the clock.
+    constexpr TimeMs start = 86'400'000;
+    for (TimeMs now = start; now <= start + 600'000; now += 10'000) {
+        pins.expire(now);
+        ASSERT_TRUE(pins.renew("used/", 1));
+    }
+    EXPECT_FALSE(pins.renew("idle/", 1));
+
+    pins.expire(start + 610'000);
+
+    EXPECT_FALSE(pins.renew("used/", 1));
+    EXPECT_EQ(pins.bytes(), 0U);
+}
+
+TEST(ListPin, OfTheHeaviestPrefixIsDroppedAtTheLimit) {
+    ListPins pins({.pins = 2, .bytes = 10'000});
+    for (const char* prefix : {"light/", "heavy/", "third/"}) pins.pin(prefix, 1);
+    pins.on_replaced(pinned_value("heavy/a", 1, 9'000), 2);
+
+    pins.on_replaced(pinned_value("light/a", 1, 1'000), 3);
+
+    EXPECT_TRUE(pins.renew("light/", 1));
+    EXPECT_FALSE(pins.renew("heavy/", 1));
+    EXPECT_FALSE(pins.renew("third/", 1));
+    EXPECT_LT(pins.bytes(), 2'000U);
+}
+
+}  // namespace
+}  // namespace gavel::statemachine
