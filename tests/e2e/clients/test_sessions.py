@@ -15,7 +15,7 @@ from support.proxy import Fault
 
 pytestmark = pytest.mark.unsanitized('it measures fractions of short TTLs')
 
-TTL = 4
+TTL = 5  # A shorter one causes a warning.
 LEVEL_OF_0_2_0 = RELEASES[1]
 
 
