@@ -4,12 +4,19 @@
         lock.check()  # Raises LockLost.
         store(part, token=lock.token)
 """
-from .aio import AsyncGavel, AsyncLock
+from .aio import AsyncCache, AsyncGavel, AsyncLeadership, AsyncLock, AsyncRegistration
+from .cache import Cache
 from .client import Gavel
-from .config import Change, Entry, Outcome, Reset, Revision
-from .errors import Conflict, GavelError, LockLost, LockTimeout, Unavailable
-from .lock import Lock
+from .config import Change, Contender, Entry, KeyChange, LockInfo, Outcome, Reset, Revision, Snapshot
+from .errors import (CacheTimeout, Cancelled, Conflict, GavelError, LockLost, LockTimeout, SessionLost,
+                     Unavailable)
+from .lock import Leadership, Lock
+from .registration import Registration
 from .session import Session
 
-__all__ = ['AsyncGavel', 'AsyncLock', 'Change', 'Conflict', 'Entry', 'Gavel', 'GavelError', 'Lock',
-           'LockLost', 'LockTimeout', 'Outcome', 'Reset', 'Revision', 'Session', 'Unavailable']
+__all__ = ['Gavel', 'Lock', 'Leadership', 'Session', 'Registration', 'Cache',
+           'AsyncGavel', 'AsyncLock', 'AsyncLeadership', 'AsyncRegistration', 'AsyncCache',
+           'Entry', 'Snapshot', 'Change', 'Reset', 'Revision', 'Outcome', 'KeyChange', 'LockInfo',
+           'Contender',
+           'GavelError', 'Unavailable', 'Conflict', 'LockTimeout', 'LockLost', 'SessionLost', 'CacheTimeout',
+           'Cancelled']

@@ -2,23 +2,24 @@
 import contextlib
 import math
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from typing import Any
 from urllib.parse import quote, urlencode
 
-from .context import Context
+from .clock import duration
+from .context import OLD_CLUSTER_TIME, Context
 from .errors import GavelError, LockTimeout, Unavailable
-from .lock import Lock, LockOptions
-from .members import ATTEMPT, LONGEST_WAIT, PATIENCE, Request, Stop, with_json
-from .session import TTL, Session, duration, opened, opened_by_acquire, session_name
+from .hold import Hold, LockOptions
+from .lease import TTL, Lease, open_by_acquire, open_lease
+from .members import ATTEMPT, PATIENCE, Request, as_final, with_json
+from .scheduling import Stop
+from .waiters import Waiter
 
 # Even a timeout of 0 must leave time for a response.
 LEAST_PATIENCE = 2.0
 LEAVE_AFTER = '60s'
 # A queued request that stays open for this long was not rejected.
 REJECTION_TIME = 1.0
-# The client remembers for this long that the cluster is below format level 8.
-OLD_CLUSTER_TIME = 60.0
 # An acquire that opens its own session may be executed after the call has failed. Its lock is then blocked
 # for the TTL plus the lock delay, so above this sum the client opens the session first.
 LONGEST_ORPHANED_HOLD = 30.0
@@ -45,18 +46,18 @@ class Acquire:
         # then remove the abandoned waiter.
         self._sets_leave_after = options.session is not None
 
-    def run(self) -> Lock:
-        if session := self._options.session:
-            return self._in_shared_session(session)
-        if self._may_use_one_request() and (lock := self._in_one_request()):
+    async def run(self) -> Hold:
+        if shared := self._options.session:
+            return await self._in_shared_session(shared._lease)
+        if self._may_use_one_request() and (lock := await self._in_one_request()):
             return lock
         # The first attempt has a time limit, so that a wrong address does not look like a queue. Later
         # attempts wait for an unavailable cluster.
         patience = math.inf if self._is_held() else PATIENCE
         while True:
-            session = opened(self._context, self._ttl, self._options.lock_delay, True,
-                             self._patience(patience), self._stop)
-            if lock := self._in_own_session(session, self._acquire_in):
+            session = await open_lease(self._context, self._ttl, self._patience(patience), self._stop,
+                                       lock_delay=self._options.lock_delay, is_of_one_lock=True)
+            if lock := await self._in_own_session(session, self._acquire_in):
                 return lock
             patience = math.inf
 
@@ -64,12 +65,12 @@ class Acquire:
         return (self._ttl + self._options.lock_delay <= LONGEST_ORPHANED_HOLD
                 and self._context.clock() >= self._context.old_cluster_until)
 
-    def _in_one_request(self) -> Lock | None:
+    async def _in_one_request(self) -> Hold | None:
         """Tries the lock with a request that opens its own session. Returns None if the acquire must
         continue with a separate session."""
         try:
-            session, token = opened_by_acquire(self._context, self._request(None, '0s'), self._ttl,
-                                               self._patience(PATIENCE), self._stop)
+            session, token = await open_by_acquire(self._context, self._request(None, '0s'), self._ttl,
+                                                   self._patience(PATIENCE), self._stop)
         except GavelError as refusal:
             self._refusal = refusal
             if _is_from_old_cluster(refusal):
@@ -77,44 +78,49 @@ class Acquire:
             elif refusal.code not in ('lock-held', 'stale-token'):
                 raise
         else:
-            return self._in_own_session(session, lambda own: self._take(own, token))
+            return await self._in_own_session(session, lambda own: self._take(own, token))
         if self._is_held() and self._left() <= 0:
-            raise self._failure()
+            raise await self._failure()
         return None
 
-    def _in_own_session(self, session: Session, get: Callable[[Session], Lock | None]) -> Lock | None:
+    async def _in_own_session(self, session: Lease,
+                              get: Callable[[Lease], Awaitable[Hold | None]]) -> Hold | None:
         """Closes the session unless it gets the lock. Returns None if there is time for another session."""
         try:
             with session.claiming(self._names, self._stop):
-                if lock := get(session):
+                if lock := await get(session):
                     return lock
         except BaseException:
-            session.close()
+            await session.close()
             raise
-        session.close()
+        await session.close()
         if self._left() <= 0:
-            raise self._failure()
+            raise await self._failure()
         return None
 
-    def _in_shared_session(self, session: Session) -> Lock:
+    async def _in_shared_session(self, session: Lease) -> Hold:
         if session.is_inherited():
             raise GavelError('session-not-found', 'a forked child cannot use the session of its parent')
         with session.claiming(self._names, self._stop):
             try:
-                if lock := self._acquire_in(session):
+                if lock := await self._acquire_in(session):
                     return lock
             except BaseException:
-                self._withdraw(session)
+                await self._withdraw(session)
                 raise
             raise GavelError('session-not-found', f'session {session.id} has expired or was closed')
 
-    def _acquire_in(self, session: Session) -> Lock | None:
+    async def _acquire_in(self, session: Lease) -> Hold | None:
         """Returns None if the session is closed, has expired or can no longer be used."""
+        with self._context.waiters.get().joined(self._names[0] if self._names else '', self._stop) as waiter:
+            return await self._acquire_as(waiter, session)
+
+    async def _acquire_as(self, waiter: Waiter, session: Lease) -> Hold | None:
         queues, pause = self._is_held() or self._may_have_pending_try(), 0.05
         while not session.is_over:
             keeps_limit = self._is_at_limit() and self._left() < REJECTION_TIME
             try:
-                token = self._send_acquire(session, queues)
+                token = await self._send_acquire(waiter, session, queues)
             except GavelError as refusal:
                 if refusal.status or not keeps_limit:
                     self._refusal = refusal
@@ -126,15 +132,15 @@ class Acquire:
                 if not isinstance(refusal, Unavailable) and refusal.code not in ('lock-held', 'stale-token'):
                     raise
                 if queues:
-                    self._stop.pause(min(pause, self._left()))
+                    await self._stop.pause(min(pause, self._left()))
                     pause = min(2 * pause, 1)
             else:
                 self._refusal = None
                 if any(session.was_released(name, token) for name in self._names):
-                    session.release(self._names, token)  # An earlier release may still arrive.
+                    await session.release(self._names, token)  # An earlier release may still arrive.
                     if self._left() > -LEAST_PATIENCE:
                         continue
-                elif lock := self._take(session, token):
+                elif lock := await self._take(session, token):
                     return lock
             if self._left() > 0:
                 if not queues and self._may_have_pending_try() and not self._options.session:
@@ -144,7 +150,7 @@ class Acquire:
                 # Neither a queue nor an outage produces a response, so a last try distinguishes them.
                 queues = False
             else:
-                raise self._failure()
+                raise await self._failure()
         return None
 
     def _is_held(self) -> bool:
@@ -157,29 +163,26 @@ class Acquire:
         """A stalled member may still execute an earlier try, which removes the session from the queue."""
         return self._try is not None and self._try.attempts > 1
 
-    def _take(self, session: Session, token: int) -> Lock | None:
-        with session.changed:
-            if not session.await_freshness(max(self._end, time.monotonic() + LEAST_PATIENCE), self._stop):
-                return None
-            lock = Lock(self._members, session, self._names, token, self._options)
-            session.adopt(lock)
-            return lock
+    async def _take(self, session: Lease, token: int) -> Hold | None:
+        return await session.adopt(lambda: Hold(session, self._names, token, self._options),
+                                   max(self._end, time.monotonic() + LEAST_PATIENCE), self._stop)
 
-    def _send_acquire(self, session: Session, queues: bool) -> int:
+    async def _send_acquire(self, waiter: Waiter, session: Lease, queues: bool) -> int:
         """Returns the fencing token. A queued request asks for a long wait, because a wait that times out
         at the server loses its place in the queue."""
         request = self._request(session, '10m' if queues else '0s')
         request.is_taken_back = True
         if queues:
-            answer = self._members.attempt(request, max(min(LONGEST_WAIT, self._left()), 0.01), self._stop)
+            answer = await waiter.send(self._members, request, self._end, session.round_trip)
+            self._context.waiters.get().record_grant(self._names[0], waiter)
         else:
             self._try = request
             patience = self._patience(PATIENCE) if self._left() > 0 else session.tidying()[0]
             limit = min(ATTEMPT, patience / len(self._members.endpoints))
-            answer = self._members.call(request, patience, limit, self._stop)
+            answer = await self._members.call(request, patience, limit, self._stop)
         return int(answer.json()['token'])
 
-    def _request(self, session: Session | None, wait: str) -> Request:
+    def _request(self, session: Lease | None, wait: str) -> Request:
         """Without a session, the request opens one."""
         fields: dict[str, Any] = {'mode': 'shared'} if self._options.shared else {}
         if self._options.limit is not None:
@@ -191,7 +194,7 @@ class Acquire:
             body['session'] = session.id
         else:
             times['ttl'] = duration(self._ttl)
-            body['session_name'] = session_name()
+            body['session_name'] = self._context.session_name()
             if self._options.lock_delay:
                 body['lock_delay'] = duration(self._options.lock_delay)
         if len(self._names) == 1:
@@ -201,11 +204,11 @@ class Acquire:
         body.update(times, locks=locks)
         return with_json('POST', '/v1/locks', body)
 
-    def _withdraw(self, session: Session) -> None:
+    async def _withdraw(self, session: Lease) -> None:
         """Leaves the queue with a try, because a delayed DELETE could release the next hold."""
         with contextlib.suppress(GavelError):
-            answer = self._members.call(self._request(session, '0s'), *session.tidying())
-            session.release(self._names, answer.json()['token'])
+            answer = await self._members.call(self._request(session, '0s'), *session.tidying())
+            await session.release(self._names, answer.json()['token'])
 
     def _left(self) -> float:
         return self._end - time.monotonic()
@@ -213,23 +216,24 @@ class Acquire:
     def _patience(self, most: float) -> float:
         return min(most, max(self._left(), LEAST_PATIENCE))
 
-    def _failure(self) -> GavelError:
+    async def _failure(self) -> GavelError:
         """Returns the error at the deadline. It is a timeout only if the lock was reported as held."""
         refusal, waiting = self._refusal, f'waiting for {", ".join(self._names)}'
         if isinstance(refusal, Unavailable):
-            return refusal
+            return as_final(refusal)
         if self._is_held():
-            return LockTimeout('timed-out', f'{waiting}: {self._holders() or refusal}')
+            return LockTimeout('timed-out', f'{waiting}: {await self._holders() or refusal}')
         return Unavailable('unconfirmed', f'{waiting}: {refusal or "no keep-alive was confirmed"}')
 
-    def _holders(self) -> str:
+    async def _holders(self) -> str:
         """Names the holders of the first lock that is held now, or else those in the last error."""
         problem = self._refusal.problem if self._refusal else {}
         refused, end = problem.get('lock', self._names[0]), time.monotonic() + 0.5
         try:
             for name in dict.fromkeys([refused, *self._names]):
                 request = Request('GET', f'/v1/locks/{quote(name)}')
-                if holders := self._members.call(request, end - time.monotonic(), 0.25).json()['holders']:
+                answer = await self._members.call(request, end - time.monotonic(), 0.25)
+                if holders := answer.json()['holders']:
                     break
         except GavelError:
             name, holders = refused, problem.get('holders', [])

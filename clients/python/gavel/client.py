@@ -1,28 +1,55 @@
 """Implements the blocking client."""
-import copy
+import contextlib
+import functools
 import math
-from collections.abc import Sequence
-from typing import Any, Self
+import os
+import threading
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import Any, Self, TypeVar
 
 from .acquiring import Acquire
-from .config import Config
-from .context import Clock, Context
-from .lock import Lock, LockOptions, OnLost
-from .members import PATIENCE, Members, Stop
-from .session import TTL, Session, clock_of_sleep, opened
+from .cache import Cache
+from .callbacks import Dispatcher, call_safely
+from .clock import Clock, clock_of_sleep
+from .config import Entry, KeyChange, LockInfo, Outcome, Reset, Revision
+from .context import Context
+from .credentials import Credentials
+from .election import Observer, campaign
+from .endpoints import choose_endpoints
+from .errors import Cancelled
+from .hold import LockOptions
+from .inspection import inspect_lock
+from .keys import Keys, Pages, WriteOptions
+from .lease import TTL, open_lease
+from .lock import Leadership, Lock
+from .loss import OnLost
+from .members import PATIENCE
+from .polling import OnContact
+from .registration import OnRegistered, Registrar, Registration
+from .replica import OnChange, OnState, Replica
+from .scheduling import Stop, Work, call_in_background, run
+from .session import Session
+from .watch import Watch
+
+T = TypeVar('T')
 
 
-class Gavel(Config):
-    """Talks to one cluster. It is thread-safe and remains usable after a fork.
+class Gavel:
+    """Talks to one cluster. It is thread-safe and remains usable after a fork. Times are in seconds.
 
     Omitted arguments default to GAVEL_ENDPOINTS, GAVEL_TOKEN_FILE, GAVEL_CA, GAVEL_CERT and
-    GAVEL_CERT_KEY. `clock` returns seconds, and must advance while the machine is suspended."""
+    GAVEL_CERT_KEY, unless `use_environment` is False. `author` is the default author of writes, and
+    `session_name` the default name of sessions. `clock` returns seconds, and must advance while the machine
+    is suspended."""
 
     def __init__(self, endpoints: str | Sequence[str] | None = None, *, token_file: str | None = None,
                  ca: str | None = None, cert: str | None = None, cert_key: str | None = None,
+                 author: str | None = None, session_name: str | None = None, use_environment: bool = True,
                  clock: Clock = clock_of_sleep) -> None:
-        self._members = Members(endpoints, token_file, ca, cert, cert_key)
-        self._context = Context(self._members, clock)
+        environment = dict(os.environ) if use_environment else {}
+        credentials = Credentials(token_file, ca, cert, cert_key, environment)
+        self._context = Context(choose_endpoints(endpoints, credentials, environment), credentials, clock,
+                                author, session_name)
 
     def __enter__(self) -> Self:
         return self
@@ -31,54 +58,152 @@ class Gavel(Config):
         self.close()
 
     def close(self) -> None:
-        """Closes idle connections. Locks stay held."""
-        self._members.close()
+        """Closes idle connections. Locks stay held, and watches, caches and registrations continue."""
+        self._context.members.close()
+        self._context.keep_alives.close()
 
     def lock(self, names: str | Sequence[str], *, timeout: float | None = None, ttl: float | None = None,
              shared: bool = False, limit: int | None = None, metadata: dict[str, Any] | None = None,
              lock_delay: float = 0, hold_at_most: float = math.inf, on_lost: OnLost = None,
-             session: Session | None = None) -> Lock:
-        """Acquires one lock, or several atomically. Use the result in `with`. Times are in seconds.
+             session: Session | None = None, stop: threading.Event | None = None) -> Lock:
+        """Acquires one lock, or several atomically. Use the result in `with`.
 
-        timeout       maximum time to wait; 0 tries once without queueing
-        ttl           how long the lock outlives the last keep-alive; 15 by default
-        limit         maximum number of holders, which makes the lock a semaphore
-        lock_delay    how long the lock stays unavailable after the session expires
-        hold_at_most  maximum hold time, after which the lock is treated as lost and expires
-        on_lost       "exit" exits the process unless the block ends in time; a function runs on a new thread
-        session       an existing session to use instead of a new one"""
+        - `timeout`: the maximum time to wait. With 0, it tries once without queueing.
+        - `ttl`: how long the lock outlives the last keep-alive. The default is 15.
+        - `shared`: whether other shared holders are allowed.
+        - `limit`: the maximum number of holders, which makes the lock a semaphore.
+        - `metadata`: a JSON object that is shown with the holder or waiter.
+        - `lock_delay`: how long the lock stays unavailable after the session expires.
+        - `hold_at_most`: the maximum hold time, after which the lock is treated as lost and expires.
+        - `on_lost`: a function, which runs on a new thread, or `"exit"`. That exits the process with code
+          122 unless the block ends in time. On Linux, it first kills all descendant processes.
+        - `session`: an existing session to use instead of a new one.
+        - `stop`: setting this event ends the wait with Cancelled."""
         options = LockOptions(timeout=timeout, ttl=ttl, shared=shared, limit=limit, metadata=metadata,
                               lock_delay=lock_delay, hold_at_most=hold_at_most, on_lost=on_lost,
                               session=session)
-        return self._acquire(names, options, Stop())
+        return Lock(run(Acquire(self._context, names, options, Stop(stop)).run()))
 
-    acquire = lock  # Use this name without `with`. The caller must call release().
+    acquire = lock
+    """Works like lock(). Use this name without `with`; the caller must call release()."""
 
-    def lead(self, name: str, value: object, **options: Any) -> Lock:
-        """Waits to be elected leader, and stores `value` in the key `name` for the leader's term."""
-        return self._lead(name, value, LockOptions(**options), Stop())
+    def inspect_lock(self, name: str) -> LockInfo:
+        """Returns the holders and waiters of a lock."""
+        return run(inspect_lock(self._context, name, Stop()))
 
-    def session(self, ttl: float = TTL, *, lock_delay: float = 0) -> Session:
-        """Opens a session for ephemeral keys, or for many locks to share. Use it in `with`."""
-        return opened(self._context, ttl, lock_delay, False, PATIENCE, self._stop or Stop())
+    def lead(self, name: str, value: object, *, stop: threading.Event | None = None,
+             **options: Any) -> Leadership:
+        """Waits to be elected leader, and stores `value` in the key `name` for the leader's term.
 
-    def _until(self, stop: Stop) -> Self:
-        """Returns a copy of the client that sends nothing once `stop` is set."""
-        stopping = copy.copy(self)
-        stopping._stop = stop
-        return stopping
+        The options are those of lock(), except `shared`, `limit` and `session`."""
+        return Leadership(run(campaign(self._context, name, value, LockOptions(**options), Stop(stop))))
 
-    def _acquire(self, names: str | Sequence[str], options: LockOptions, stop: Stop) -> Lock:
-        return Acquire(self._context, names, options, stop).run()
+    def leader(self, name: str) -> Entry | None:
+        """Returns the entry of the election's current leader, or None."""
+        return self.get(name)
 
-    def _lead(self, name: str, value: object, options: LockOptions, stop: Stop) -> Lock:
-        if options.session or options.shared or options.limit:
-            raise ValueError('an election cannot use a shared lock or an existing session')
-        lock = self._acquire(name, options, stop)
-        try:
-            self._until(stop).put(name, value, guard=lock, session=lock.session)
-            lock.check()
-        except BaseException:
-            lock.release()
-            raise
-        return lock
+    def observe(self, name: str, *, stop: threading.Event | None = None) -> Iterator[Entry | None]:
+        """Yields the current leader's entry or None, and then each change, until `stop` is set."""
+        stopping = Stop(stop)
+        return _iterate(Observer(self._context, name, stopping).steps, stopping)
+
+    def session(self, ttl: float = TTL, *, lock_delay: float = 0, name: str | None = None,
+                on_lost: OnLost = None) -> Session:
+        """Opens a session for ephemeral keys, or for many locks to share. Use it in `with`.
+
+        `on_lost` is as for lock()."""
+        return Session(run(open_lease(self._context, ttl, PATIENCE, Stop(), lock_delay=lock_delay, name=name,
+                                      on_lost=on_lost)))
+
+    def register(self, key: str, value: object, *, ttl: float = TTL,
+                 on_state: OnRegistered | None = None) -> Registration:
+        """Puts an ephemeral key, and puts it again after each loss of its session. Use it in `with`.
+
+        `on_state(registered)` runs on another thread, first with True and then after each transition."""
+        registrar = Registrar(self._context, key, value, ttl, on_state, Dispatcher())
+        registration = Registration(registrar)
+        call_in_background(registrar.open, registration.close)
+        return registration
+
+    def get(self, key: str, *, timeout: float | None = None) -> Entry | None:
+        """Returns the entry of a key, or None. It raises Unavailable after `timeout`, 15 by default."""
+        return run(Keys(self._context, Stop(), timeout).get(key))
+
+    def put(self, key: str, value: object, *, if_revision: int | None = None, guard: Lock | None = None,
+            session: Session | None = None, content_type: str | None = None, author: str | None = None,
+            reason: str | None = None, timeout: float | None = None) -> int:
+        """Stores a value and returns the revision. Values other than bytes and str are encoded as JSON.
+
+        - `if_revision`: raises Conflict unless the key is at this revision. 0 means that it must not exist.
+        - `guard`: raises LockLost unless this lock is still held.
+        - `session`: the key is deleted when this session expires or is closed.
+        - `author`, `reason`: one line each for the key's history.
+        - `timeout`: as for get()."""
+        options = WriteOptions(if_revision=if_revision, guard=guard._hold if guard else None, author=author,
+                               reason=reason)
+        keys = Keys(self._context, Stop(), timeout)
+        return run(keys.put(key, value, options, session.id if session else None, content_type))
+
+    def delete(self, key: str, *, if_revision: int | None = None, guard: Lock | None = None,
+               recursive: bool = False, author: str | None = None, reason: str | None = None,
+               timeout: float | None = None) -> bool:
+        """Deletes a key, and with `recursive` all keys below it. Returns False if it did not exist.
+
+        The other options are as for put()."""
+        options = WriteOptions(if_revision=if_revision, guard=guard._hold if guard else None, author=author,
+                               reason=reason)
+        return run(Keys(self._context, Stop(), timeout).delete(key, options, recursive))
+
+    def transact(self, conditions: Sequence[Mapping[str, Any]], then: Sequence[Mapping[str, Any]],
+                 otherwise: Sequence[Mapping[str, Any]] = (), *, guard: Lock | None = None,
+                 author: str | None = None, reason: str | None = None,
+                 timeout: float | None = None) -> Outcome:
+        """Runs a transaction. Conditions and operations are as in the HTTP API, and the rest as in put()."""
+        options = WriteOptions(guard=guard._hold if guard else None, author=author, reason=reason)
+        return run(Keys(self._context, Stop(), timeout).transact(conditions, then, otherwise, options))
+
+    def entries(self, prefix: str = '') -> Iterator[Entry]:
+        """Yields all keys with the prefix, at a single revision. They are fetched in pages."""
+        pages = Pages(self._context, prefix)
+        while (page := run(pages.next(Stop()))) is not None:
+            yield from page
+
+    def history(self, key: str, *, limit: int | None = None) -> list[KeyChange]:
+        """Returns the retained changes of a key, newest first."""
+        return run(Keys(self._context, Stop()).history(key, limit))
+
+    def watch(self, prefix: str = '', *, since: str | None = None, on_contact: OnContact | None = None,
+              stop: threading.Event | None = None) -> Iterator[Reset | Revision]:
+        """Yields a Reset and a snapshot, then each change exactly once, reconnecting as needed.
+
+        - `since`: the `position` of a Revision, from which an earlier watch is resumed.
+        - `on_contact(connected, error)`: runs on the iterating thread, with False when no member has
+          responded for 2 s, and with True when one does again.
+        - `stop`: setting this event ends the iteration."""
+        stopping = Stop(stop)
+        report = functools.partial(call_safely, on_contact) if on_contact else None
+        watch = Watch(self._context, prefix, stopping, since=since, on_contact=report)
+        return _iterate(watch.steps, stopping)
+
+    def cache(self, prefix: str, *, on_change: OnChange | None = None, on_state: OnState | None = None,
+              file: str | os.PathLike[str] | None = None, timeout: float = PATIENCE) -> Cache:
+        """Loads the keys with the prefix, and keeps them current through any outage. Use it in `with`.
+
+        - `on_change(changes, revision)`: gets each later revision in order, once it is visible. After a
+          reload it gets the difference. The cache applies no further revision until it returns.
+        - `on_state(state)`: gets each transition. It may run at the same time as `on_change`.
+        - `file`: keeps a copy. If the cluster does not respond within 2 s, the cache starts from it, stale.
+        - `timeout`: how long to try the first load before its error is raised.
+
+        The callbacks run on other threads. Their exceptions are logged."""
+        replica = Replica(self._context, prefix, on_change, on_state, file, Dispatcher)
+        call_in_background(functools.partial(replica.open, timeout), replica.close)
+        return Cache(replica)
+
+
+def _iterate(steps: Callable[[], Work[list[T]]], stop: Stop) -> Iterator[T]:
+    with contextlib.suppress(Cancelled):
+        while True:
+            for step in run(steps()):
+                stop.check()
+                yield step

@@ -1,16 +1,35 @@
 """Holds the state that all calls of one client share."""
 import math
-from collections.abc import Callable
+import os
+import socket
 
+from .clock import Clock
+from .credentials import Credentials
+from .endpoints import Endpoint
 from .members import Members
+from .processes import PerProcess
 from .sequencer import Sequencer
+from .slots import Slots, share_of_files
+from .waiters import Waiters
 
-Clock = Callable[[], float]
+# The client remembers for this long that the cluster lacks a feature.
+OLD_CLUSTER_TIME = 60.0
 
 
 class Context:
-    def __init__(self, members: Members, clock: Clock) -> None:
-        self.members, self.clock = members, clock
-        self.sequencer = Sequencer(members, clock)
+    def __init__(self, endpoints: list[Endpoint], credentials: Credentials, clock: Clock, author: str | None,
+                 session_name: str | None) -> None:
+        self.clock, self.author, self._session_name = clock, author, session_name
+        self.members = Members(endpoints, credentials, share=16)
+        # Keep-alives have their own connections. Other requests cannot move them back to a failed member.
+        self.keep_alives = Members(endpoints, credentials, share=32)
+        self.polls = PerProcess(lambda: Slots(share_of_files(4)))
+        self.waiters = PerProcess(Waiters)
+        self.sequencer = Sequencer(self.members, clock)
         # Until this clock time, the cluster counts as too old to open a session within an acquire.
         self.old_cluster_until = -math.inf
+        # Until this clock time, it counts as too old for linearizable polls.
+        self.plain_polls_until = -math.inf
+
+    def session_name(self) -> str:
+        return self._session_name or f'{socket.gethostname()}:{os.getpid()}'[-200:]

@@ -3,8 +3,16 @@ from typing import Any
 
 
 class GavelError(Exception):
-    """This is the base exception. `code` is an error code such as `bad-name`, and `problem` is the
-    response body."""
+    """This is the base exception."""
+
+    code: str
+    """A stable error code, such as `bad-name`."""
+    detail: str
+    """The description for people."""
+    status: int
+    """The HTTP status, or 0 if no member responded."""
+    problem: dict[str, Any]
+    """The body of the response."""
 
     def __init__(self, code: str, detail: str, status: int = 0, problem: dict[str, Any] | None = None):
         super().__init__(code, detail)
@@ -15,7 +23,7 @@ class GavelError(Exception):
 
 
 class Unavailable(GavelError):
-    """No member completed the request in time. A write may have been applied."""
+    """No member completed the request in time. A write that was sent may have been applied."""
 
 
 class Conflict(GavelError):
@@ -30,5 +38,13 @@ class LockLost(GavelError):
     """The lock was lost: another client may hold it now, or soon."""
 
 
+class SessionLost(LockLost):
+    """The session was lost: its locks and ephemeral keys are gone, or will be soon."""
+
+
+class CacheTimeout(GavelError, TimeoutError):
+    """The cache did not reach the revision in time."""
+
+
 class Cancelled(GavelError):
-    """The caller cancelled the request. This exception is internal."""
+    """The caller cancelled the call, for example with `stop`. The code is `cancelled`."""

@@ -3,11 +3,14 @@ import contextlib
 import os
 import secrets
 import time
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 
+from .clock import Clock, Stamp
+from .connection import Answer
 from .errors import GavelError, Unavailable
-from .members import ATTEMPT, PATIENCE, Answer, Members, Request, Stop
+from .members import ATTEMPT, PATIENCE, Members, Request
+from .scheduling import Stop
 
 # This limits one attempt to learn the outcome of an abandoned write. There is time for two.
 UNDO_ATTEMPT = 1.5
@@ -32,12 +35,13 @@ class _ClientId:
 class Sequencer:
     """Sends each write under a client id that has no other write in flight. It is thread-safe."""
 
-    def __init__(self, members: Members, clock: Callable[[], float]) -> None:
+    def __init__(self, members: Members, clock: Clock) -> None:
         self._members, self._clock = members, clock
         self._idle: list[_ClientId] = []
 
-    def write(self, request: Request, patience: float = PATIENCE, limit: float = ATTEMPT,
-              stop: Stop | None = None, undo: Callable[[Answer], object] | None = None) -> Answer:
+    async def write(self, request: Request, patience: float = PATIENCE, limit: float = ATTEMPT,
+                    stop: Stop | None = None,
+                    undo: Callable[[Answer], Awaitable[object]] | None = None) -> Answer:
         """Works like Members.call(), but the cluster executes the request at most once.
 
         If the call fails after an attempt that may have been executed, it is retried and `undo` gets the
@@ -45,12 +49,12 @@ class Sequencer:
         """
         client = self._borrow()
         try:
-            return self._send(client, request, time.monotonic() + patience, limit, stop)
+            return await self._send(client, request, time.monotonic() + patience, limit, stop)
         except BaseException as error:
             is_final = isinstance(error, GavelError) and error.status and not isinstance(error, Unavailable)
             if undo and request.attempts > request.rejections and not is_final:
                 with contextlib.suppress(GavelError):
-                    undo(self._members.call(request, 2 * UNDO_ATTEMPT, UNDO_ATTEMPT))
+                    await undo(await self._members.call(request, 2 * UNDO_ATTEMPT, UNDO_ATTEMPT))
             raise
         finally:
             self._idle.append(client)
@@ -63,28 +67,27 @@ class Sequencer:
                     return client
         return _ClientId()
 
-    def _send(self, client: _ClientId, request: Request, end: float, limit: float,
-              stop: Stop | None) -> Answer:
+    async def _send(self, client: _ClientId, request: Request, end: float, limit: float,
+                    stop: Stop | None) -> Answer:
         revision = self._members.revision
         while True:
             client.sequence += 1
             key = f'gavel-seq.{client.name}.{client.sequence}.{revision}.{_random_id()}'
             request.headers['Idempotency-Key'] = key
-            began, began_with_sleep = time.monotonic(), self._clock()
+            began = Stamp(self._clock)
             try:
-                return self._members.call(request, end - began, limit, stop)
+                return await self._members.call(request, end - time.monotonic(), limit, stop)
             except GavelError as error:
                 if error.code not in ('idempotency-key-expired', 'idempotency-key-reused'):
                     raise
                 revision = self._members.revision = request.revision
-                age = max(time.monotonic() - began, self._clock() - began_with_sleep)
                 is_reused = error.code == 'idempotency-key-reused'
                 if is_reused:
                     # The key was used by a clone, or by an unanswered attempt that a proxy rewrote.
                     is_unknown = request.attempts > request.rejections
                 else:
                     # The cluster remembers all writes of the last retained_ms, so a younger one did not run.
-                    is_unknown = 2 * age * 1000 >= error.problem.get('retained_ms', 0)
+                    is_unknown = 2 * began.age() * 1000 >= error.problem.get('retained_ms', 0)
                 if is_reused or is_unknown:
                     client.replace()
                 if is_unknown:

@@ -1,0 +1,81 @@
+"""Stores the contents of a cache in a file. The clients of all languages share the format."""
+import base64
+import contextlib
+import json
+import os
+import tempfile
+import threading
+from collections.abc import Callable
+from typing import Any
+
+from .callbacks import log
+from .config import Entry, Snapshot
+
+FORMAT = 1
+
+
+class CacheFile:
+    """Logs each failure as a warning. It is thread-safe."""
+
+    def __init__(self, path: str | os.PathLike[str], prefix: str) -> None:
+        self._path, self._prefix = os.path.abspath(path), prefix
+        self._mutex = threading.Lock()
+        self._is_closed = False
+
+    def load(self) -> Snapshot | None:
+        try:
+            with open(self._path, 'rb') as file:
+                return self._parse(json.load(file))
+        except FileNotFoundError:
+            return None
+        except (OSError, ValueError, LookupError, TypeError, RecursionError) as error:
+            log.warning('ignoring the cache file %s: %r', self._path, error)
+            return None
+
+    def save(self, current: Callable[[], Snapshot], is_last: bool = False) -> None:
+        """Takes the snapshot in its turn, so that an older one never replaces a newer one."""
+        with self._mutex:
+            if self._is_closed:
+                return
+            self._is_closed = is_last
+            try:
+                self._write(current())
+            except OSError as error:
+                log.warning('cannot write the cache file %s: %s', self._path, error)
+
+    def _parse(self, document: Any) -> Snapshot:
+        if _field(document, 'format', int) != FORMAT:
+            raise ValueError('its format is unknown')
+        if document['prefix'] != self._prefix:
+            raise ValueError(f'it is for the prefix {document["prefix"]!r}')
+        entries = [Entry(_field(item, 'key', str), base64.b64decode(item['value'], validate=True),
+                         _field(item, 'content_type', str), _field(item, 'revision', int),
+                         _field(item, 'version', int)) for item in _field(document, 'entries', list)]
+        if not all(each.key.startswith(self._prefix) for each in entries):
+            raise ValueError('it has a key outside the prefix')
+        return Snapshot(_field(document, 'revision', int), {each.key: each for each in entries})
+
+    def _write(self, snapshot: Snapshot) -> None:
+        entries = [{'key': key, 'value': base64.b64encode(each.value).decode(),
+                    'content_type': each.content_type, 'revision': each.revision, 'version': each.version}
+                   for key, each in sorted(snapshot.items())]
+        document = {'format': FORMAT, 'prefix': self._prefix, 'revision': snapshot.revision,
+                    'entries': entries}
+        folder, name = os.path.split(self._path)
+        descriptor, temporary = tempfile.mkstemp('.tmp', f'{name}.', folder)
+        try:
+            with open(descriptor, 'wb') as file:
+                file.write(json.dumps(document, separators=(',', ':')).encode() + b'\n')
+                file.flush()
+                os.fsync(descriptor)
+            os.replace(temporary, self._path)
+        except BaseException:
+            with contextlib.suppress(OSError):
+                os.unlink(temporary)
+            raise
+
+
+def _field(document: Any, name: str, kind: type) -> Any:
+    if type(value := document[name]) is not kind:
+        raise ValueError(f'its field {name} is invalid')
+    return value

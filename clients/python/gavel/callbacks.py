@@ -1,0 +1,85 @@
+"""Calls the program's callbacks and log handlers, which may block, away from the Loops."""
+import functools
+import logging
+import threading
+from collections import deque
+from collections.abc import Callable, Iterable
+from concurrent.futures import Future
+from typing import Any
+
+from .processes import PerProcess
+from .scheduling import Work, background
+
+log = logging.getLogger('gavel')
+Call = Callable[[], object]
+
+
+def call_safely(callback: Callable[..., object], *arguments: object) -> None:
+    try:
+        callback(*arguments)
+    except Exception:
+        log.exception('a callback raised an exception')
+
+
+class Dispatcher:
+    """Makes calls one at a time and in order, on a thread that exists only while there are some."""
+
+    def __init__(self) -> None:
+        self._mutex = threading.RLock()
+        self._batches: deque[tuple[Iterable[Call], Future[None]]] = deque()
+
+    def post(self, callback: Callable[..., object] | None, *arguments: object) -> None:
+        if callback:
+            self.submit([functools.partial(callback, *arguments)])
+
+    def submit(self, calls: Iterable[Call]) -> Future[None]:
+        """Takes each call from `calls` when the previous one has returned. The future reports the end."""
+        done: Future[None] = Future()
+        with self._mutex:
+            if not self._batches:
+                self._start()
+            self._batches.append((calls, done))
+        return done
+
+    def _start(self) -> None:
+        threading.Thread(target=self._drain, name='gavel-callbacks', daemon=True).start()
+
+    def _drain(self) -> None:
+        has_more = True
+        while has_more:
+            for call in self._current():
+                try:
+                    call()
+                except BaseException:  # Even SystemExit must not stop the later calls.
+                    log.exception('a callback raised an exception')
+            has_more = self._finish()
+
+    def _current(self) -> Iterable[Call]:
+        with self._mutex:
+            return self._batches[0][0]
+
+    def _finish(self) -> bool:
+        with self._mutex:
+            done, has_more = self._batches.popleft()[1], bool(self._batches)
+        done.set_result(None)
+        return has_more
+
+
+_logging = PerProcess(Dispatcher)
+
+
+def log_later(level: int, message: str, *arguments: object) -> None:
+    """Logs without waiting for the handlers."""
+    if log.isEnabledFor(level):
+        _logging.get().post(log.log, level, message, *arguments)
+
+
+def in_background(work: Work[Any]) -> Future[Any]:
+    """Runs a coroutine whose result is not awaited, and logs its failure."""
+    def report(done: Future[Any]) -> None:
+        if error := done.exception():
+            log.error('a background task of the client failed', exc_info=error)
+
+    future = background.get().spawn(work)
+    future.add_done_callback(report)
+    return future

@@ -1,0 +1,24 @@
+"""Measures time, including the time for which the machine is suspended."""
+import time
+from collections.abc import Callable
+
+Clock = Callable[[], float]
+
+
+def clock_of_sleep() -> float:
+    """Returns the seconds of a clock that advances while the machine is suspended."""
+    return time.clock_gettime(time.CLOCK_BOOTTIME) if hasattr(time, 'CLOCK_BOOTTIME') else time.time()
+
+
+def duration(seconds: float) -> str:
+    return f'{round(seconds * 1000)}ms'
+
+
+class Stamp:
+    """Records a moment by two clocks, because one may stop during a suspend and the other may be set back."""
+
+    def __init__(self, clock: Clock) -> None:
+        self._clock, self._monotonic, self._with_sleep = clock, time.monotonic(), clock()
+
+    def age(self) -> float:
+        return max(time.monotonic() - self._monotonic, self._clock() - self._with_sleep)

@@ -1,0 +1,165 @@
+"""Reads the files with the access token, certificates and key, which may be renewed at any time."""
+import base64
+import contextlib
+import os
+import re
+import ssl
+import textwrap
+import time
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+
+from .errors import GavelError
+
+# Credentials that have worked are tried for this long after a 401, because a renewal may be in progress.
+RENEWAL_TIME = 3.0
+_BEGIN = re.compile(r'(?:^|(?<=-----)|(?<=\r))[ \t\ufeff]*-----BEGIN ([^-\r\n]+)-----', re.M)
+_SECRET = re.compile(r'-----BEGIN|gavel_[0-9a-f]{16}_[0-9a-f]')
+# OpenSSL gives the second reason if the key has another type than the certificate.
+_MISMATCHES = ('KEY_VALUES_MISMATCH', 'NO_CERTIFICATE_ASSIGNED')
+
+
+def _bad_file(path: str, cause: str) -> GavelError:
+    if _SECRET.search(path):
+        return GavelError('bad-file', 'expected the path of a credential file, not its content')
+    return GavelError('bad-file', f'{path} {cause}')
+
+
+def _read_text(path: str) -> str:
+    try:
+        with open(path, 'rb', buffering=0) as file:
+            saved = file.read()
+    except OSError as error:
+        raise _bad_file(path, f'cannot be read: {error.strerror}') from None
+    # The text begins with ASCII, so a zero byte identifies UTF-16 even without a byte-order mark.
+    is_big = saved.startswith((b'\xfe\xff', b'\0'))
+    is_little = saved.startswith(b'\xff\xfe') or saved[1:2] == b'\0'
+    text = saved.decode('utf-16-be' if is_big else 'utf-16-le' if is_little else 'utf-8', 'replace')
+    if not (text := text.removeprefix('\ufeff')).strip():
+        raise _bad_file(path, 'is empty')
+    return text
+
+
+def _pem_blocks(path: str, text: str, kind: str) -> str:
+    """Returns the blocks whose label ends with `kind`, in the strict form that OpenSSL reads."""
+    blocks = ''
+    for begin in _BEGIN.finditer(text):
+        label, end = begin[1], text.find('-----', begin.end())
+        if end < 0 or not text.startswith(f'-----END {label}-----', end):
+            raise _bad_file(path, f'lacks the END line of a {label} block')
+        if not label.endswith(kind):
+            continue
+        body = ''.join(text[begin.end():end].split())
+        if label.startswith('ENCRYPTED') or ',ENCRYPTED' in body:
+            raise _bad_file(path, 'has a key that is encrypted with a passphrase; store it without one')
+        try:
+            base64.b64decode(body, validate=True)
+        except ValueError:
+            raise _bad_file(path, f'has invalid Base64 in a {label} block') from None
+        blocks += f'-----BEGIN {label}-----\n{textwrap.fill(body, 64)}\n-----END {label}-----\n'
+    if not blocks:
+        raise _bad_file(path, f'contains no PEM {kind.lower()}')
+    return blocks
+
+
+@contextlib.contextmanager
+def _as_file(pem: str, original: str) -> Iterator[str]:
+    """Yields a path for the ssl module. A key must not reach the disk, so without a file in memory the
+    original is used."""
+    if not hasattr(os, 'memfd_create') or not os.path.isdir('/proc/self/fd'):
+        yield original
+        return
+    with open(os.memfd_create('gavel'), 'w') as file:
+        file.write(pem)
+        file.flush()
+        yield f'/proc/self/fd/{file.fileno()}'
+
+
+class Credentials:
+    """Provides the current credentials, or the last usable ones while a file is unusable. It is
+    thread-safe."""
+
+    def __init__(self, token_file: str | None, ca: str | None, cert: str | None, cert_key: str | None,
+                 variables: Mapping[str, str]) -> None:
+        environment = variables.get
+        # The files are read repeatedly, and the program may change its directory.
+        self.token_file, self._ca, self._cert, self._cert_key = (
+            path and os.path.abspath(path)
+            for path in (token_file or environment('GAVEL_TOKEN_FILE'), ca or environment('GAVEL_CA'),
+                         cert or environment('GAVEL_CERT'),
+                         cert_key or (None if cert else environment('GAVEL_CERT_KEY'))))
+        self.has_tls = bool(self._ca or self._cert)
+        self._token: str | None = None
+        self._tls: tuple[dict[str, str], ssl.SSLContext] | None = None  # This has the texts of the files.
+        self._has_worked = False
+        self._accepted_token: str | None = None
+        self._rejection: tuple[object, float] | None = None  # This says what is rejected, and since when.
+
+    def token(self) -> str | None:
+        if self.token_file:
+            try:
+                token = _read_text(self.token_file).strip()
+                if not (token.isascii() and token.isprintable()):
+                    raise _bad_file(self.token_file, 'must contain only an access token, on one line')
+                self._token = token
+            except GavelError:
+                if not self._token:
+                    raise
+        return self._token
+
+    def tls(self) -> ssl.SSLContext:
+        """Reads the files, and returns the same context as before unless they have changed."""
+        try:
+            key = self._key_file()
+            texts = {path: _read_text(path) for path in (self._ca, self._cert, key) if path}
+            if not self._tls or self._tls[0] != texts:
+                self._tls = texts, self._context(texts, key)
+        except GavelError:
+            if not self._tls:
+                raise
+        return self._tls[1]
+
+    def is_outdated(self, context: ssl.SSLContext | None) -> bool:
+        return context is not None and self._tls is not None and context is not self._tls[1]
+
+    def record_success(self, token: str | None) -> None:
+        self._has_worked, self._accepted_token, self._rejection = True, token, None
+
+    def other_token(self, rejected: str | None) -> str | None:
+        """Returns a newer token, or the last accepted one in case the file was cut short."""
+        return next((each for each in (self.token(), self._accepted_token) if each != rejected), None)
+
+    def may_be_in_renewal(self) -> bool:
+        """Records a 401, and returns whether the request should be retried."""
+        current, rejection = (self._token, self._tls), self._rejection
+        if not rejection or rejection[0] != current:
+            rejection = self._rejection = current, time.monotonic()
+        has_files = bool(self.token_file or self._cert)
+        return has_files and self._has_worked and time.monotonic() < rejection[1] + RENEWAL_TIME
+
+    def _key_file(self) -> str | None:
+        if self._cert_key or not self._cert:
+            return self._cert_key if self._cert else None
+        beside = str(Path(self._cert).with_suffix('.key'))
+        return beside if os.path.exists(beside) else self._cert
+
+    def _context(self, texts: dict[str, str], key: str | None) -> ssl.SSLContext:
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT) if self._ca else ssl.create_default_context()
+        context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
+        if self._ca:
+            try:
+                with _as_file(_pem_blocks(self._ca, texts[self._ca], 'CERTIFICATE'), self._ca) as path:
+                    context.load_verify_locations(path)
+            except OSError as error:
+                raise _bad_file(self._ca, f'cannot be used: {error}') from None
+        if self._cert and key:
+            chain = _pem_blocks(self._cert, texts[self._cert], 'CERTIFICATE')
+            secret = _pem_blocks(key, texts[key], 'PRIVATE KEY')
+            try:
+                with _as_file(chain, self._cert) as chain_path, _as_file(secret, key) as key_path:
+                    context.load_cert_chain(chain_path, key_path, password='')
+            except OSError as error:
+                is_mismatch = getattr(error, 'reason', '') in _MISMATCHES
+                raise _bad_file(self._cert, f'does not match the key in {key}' if is_mismatch
+                                else f'cannot be used with the key in {key}: {error}') from None
+        return context

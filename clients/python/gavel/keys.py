@@ -1,0 +1,180 @@
+"""Reads and writes keys. A retried write is applied at most once."""
+import base64
+import contextlib
+import math
+import time
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from typing import Any
+from urllib.parse import quote
+
+from .config import Entry, KeyChange, Outcome, encoded, entry_of
+from .connection import Answer
+from .context import Context
+from .errors import GavelError
+from .hold import Hold
+from .members import PATIENCE, Request, with_json
+from .scheduling import Stop
+
+Parts = Sequence[Mapping[str, Any]]
+HISTORY_PAGE = 1000
+
+
+def key_target(key: str) -> str:
+    return f'/v1/config/{quote(key)}'
+
+
+def page_request(prefix: str, cursor: str | None, member: int | None) -> Request:
+    """Only the member that served the previous page keeps the list's revision readable."""
+    target = f'/v1/config?prefix={quote(prefix)}&values=base64&limit=500'
+    return Request('GET', f'{target}&cursor={quote(cursor)}' if cursor else target, member=member)
+
+
+def entry_from(key: str, answer: Answer) -> Entry:
+    return Entry(key, answer.body, answer.headers['content-type'], int(answer.headers['etag'].strip('W/"')),
+                 int(answer.headers['gavel-version']))
+
+
+def _encoded_part(part: Mapping[str, Any]) -> dict[str, Any]:
+    if 'put' in part:
+        return {**part, 'put': _encoded_part(part['put'])}
+    if 'value' not in part:
+        return dict(part)
+    if 'encoding' in part:
+        raise ValueError('the encoding field is not supported: pass the value as bytes')
+    body, content_type = encoded(part['value'])
+    return {'content_type': content_type, **part, 'value': base64.b64encode(body).decode(),
+            'encoding': 'base64'}
+
+
+@dataclass(frozen=True, kw_only=True)
+class WriteOptions:
+    if_revision: int | None = None
+    guard: Hold | None = None
+    author: str | None = None
+    reason: str | None = None
+
+
+class Pages:
+    """Reads the keys with a prefix, at a single revision."""
+
+    def __init__(self, context: Context, prefix: str) -> None:
+        self._members, self._prefix = context.members, prefix
+        self._request: Request | None = page_request(prefix, None, None)
+
+    async def next(self, stop: Stop) -> list[Entry] | None:
+        """Returns None after the last page."""
+        if not (request := self._request):
+            return None
+        page = (await self._members.call(request, stop=stop)).json()
+        cursor = page.get('next_cursor')
+        self._request = page_request(self._prefix, cursor, request.member) if cursor else None
+        return [entry_of(item) for item in page['items']]
+
+
+class Keys:
+    """Makes one call. `timeout` limits all its requests together."""
+
+    def __init__(self, context: Context, stop: Stop, timeout: float | None = None) -> None:
+        self._context, self._stop = context, stop
+        self._deadline = math.inf if timeout is None else time.monotonic() + timeout
+
+    async def get(self, key: str) -> Entry | None:
+        try:
+            return entry_from(key, await self.read(key_target(key)))
+        except GavelError as error:
+            if error.code == 'key-not-found':
+                return None
+            raise
+
+    async def put(self, key: str, value: object, options: WriteOptions, session: str | None = None,
+                  content_type: str | None = None) -> int:
+        if (guard := options.guard) and guard.is_election and key == guard.names[0]:
+            session = session or guard.lease.id  # Otherwise the key would outlive the leader's term.
+        body, own_type = encoded(value)
+        request = Request('PUT', key_target(key) + (f'?session={session}' if session else ''), body,
+                          {'Content-Type': content_type or own_type})
+        return int((await self._write(request, options))['revision'])
+
+    async def delete(self, key: str, options: WriteOptions, recursive: bool) -> bool:
+        try:
+            await self._write(Request('DELETE', key_target(key) + ('?recursive=true' if recursive else '')),
+                              options)
+        except GavelError as error:
+            if error.code == 'key-not-found':
+                return False
+            raise
+        return True
+
+    async def transact(self, conditions: Parts, then: Parts, otherwise: Parts,
+                       options: WriteOptions) -> Outcome:
+        parts = {'if': conditions, 'then': then, 'else': otherwise}
+        document = {name: [_encoded_part(each) for each in part] for name, part in parts.items()}
+        answer = await self._write(with_json('POST', '/v1/transactions?values=base64', document), options)
+        got: dict[str, Entry | None] = {}
+        for item in (result['get'] for result in answer['results'] if 'get' in result):
+            # The response to a retry includes only values that are still current.
+            if item['exists'] and 'value' not in item:
+                got[item['key']] = await self._get_at(item['key'], item['revision'])
+            else:
+                got[item['key']] = entry_of(item) if item['exists'] else None
+        return Outcome(answer['succeeded'], answer['revision'], got)
+
+    async def history(self, key: str, limit: int | None) -> list[KeyChange]:
+        changes: list[KeyChange] = []
+        cursor = ''
+        try:
+            while (size := HISTORY_PAGE if limit is None else min(HISTORY_PAGE, limit - len(changes))) > 0:
+                page = (await self.read(f'/v1/history?key={quote(key)}&limit={size}{cursor}')).json()
+                for item in page['changes']:
+                    changes.append(KeyChange(
+                        item['revision'], item['version'], await self._past_value(key, item),
+                        datetime.fromisoformat(item['time']), item['author'], item['reason'],
+                        item.get('identity')))
+                if not page.get('next_cursor'):
+                    break
+                cursor = f'&cursor={quote(page["next_cursor"])}'
+        except GavelError as error:
+            # The older changes can leave the history while it is being read.
+            if error.code != 'key-not-found' and not (error.code == 'compacted' and changes):
+                raise
+        return changes
+
+    async def read(self, target: str) -> Answer:
+        request = Request('GET', target, deadline=self._deadline)
+        return await self._context.members.call(request, self._patience(), stop=self._stop)
+
+    async def _get_at(self, key: str, revision: int) -> Entry:
+        return entry_from(key, await self.read(f'{key_target(key)}?revision={revision}'))
+
+    async def _past_value(self, key: str, item: Mapping[str, Any]) -> bytes | None:
+        if item['kind'] == 'delete':
+            return None
+        if 'encoding' in item:
+            return base64.b64decode(item['value'])
+        if isinstance(item.get('value'), str) and 'json' not in item['content_type'].lower():
+            return bytes(item['value'], 'utf-8')
+        # The history embeds a JSON value, which does not preserve its bytes.
+        return (await self._get_at(key, item['revision'])).value
+
+    async def _write(self, request: Request, options: WriteOptions) -> Any:
+        request.deadline = self._deadline
+        if options.if_revision == 0:
+            request.headers['If-None-Match'] = '*'
+        elif options.if_revision is not None:
+            request.headers['If-Match'] = f'"{options.if_revision}"'
+        author = self._context.author if options.author is None else options.author
+        for name, text in (('Gavel-Author', author), ('Gavel-Reason', options.reason)):
+            if text and ('\r' in text or '\n' in text):
+                raise GavelError('bad-header', f'{name} must not contain a line break')
+            if text:
+                request.headers[name] = text.encode().decode('latin-1')  # The header carries UTF-8.
+        if guard := options.guard:
+            guard.check()
+            request.headers['Gavel-Lock'] = guard.guard()
+        with guard.heeding_refusals() if guard else contextlib.nullcontext():
+            return (await self._context.sequencer.write(request, self._patience(), stop=self._stop)).json()
+
+    def _patience(self) -> float:
+        return PATIENCE if self._deadline == math.inf else self._deadline - time.monotonic()

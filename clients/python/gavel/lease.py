@@ -1,0 +1,345 @@
+"""Keeps a session alive, and detects its loss and that of its locks."""
+import contextlib
+import functools
+import logging
+import math
+import os
+import sys
+import threading
+import time
+from collections.abc import Callable, Iterator
+from typing import Any, Protocol, TypeVar
+from urllib.parse import quote
+
+from .callbacks import in_background, log, log_later
+from .clock import Stamp, duration
+from .connection import Answer
+from .context import Context
+from .errors import Cancelled, GavelError, SessionLost
+from .loss import Loss, OnLost, validate_on_lost
+from .members import ATTEMPT, Request, with_json
+from .scheduling import Stop, keeper, watchdog
+
+# These fractions of the TTL are measured from when the last confirmed keep-alive was sent.
+DUE, JEOPARDY, LOST, EXIT = 1 / 3, 1 / 2, 3 / 4, 9 / 10
+TTL = 15.0
+TIDY_PATIENCE = 2.0
+
+
+class HeldLock(Protocol):
+    """Declares the part of a Hold that its lease uses."""
+    names: list[str]
+    token: int
+
+    def lose(self, why: str) -> None:
+        """Reports that the lock is lost."""
+
+    def tend(self) -> float:
+        """Checks the lock's deadlines, and returns the seconds until the next one."""
+
+
+H = TypeVar('H', bound=HeldLock)
+
+
+class Lease:
+    """Holds the state of a session. The keeper sends its keep-alives until close(), and the watchdog
+    reports losses."""
+
+    def __init__(self, context: Context, id: str, ttl: float, is_of_one_lock: bool, confirmed: Stamp,
+                 round_trip: float, on_lost: OnLost = None) -> None:
+        self.context, self.id, self.ttl, self.is_of_one_lock = context, id, ttl, is_of_one_lock
+        self._pid = os.getpid()
+        self._keeping, self._watching = Stop(), Stop()
+        self.mutex = threading.RLock()  # This guards all fields below.
+        self.loss = Loss(on_lost, functools.partial(_session_lost, id))
+        self.round_trip = round_trip  # This is measured at the opening and at each keep-alive.
+        self.is_over = False  # The session was closed, or the cluster reported that it is gone.
+        self._confirmed = confirmed
+        self._is_closed = self._has_cut_list = False
+        self._claims: dict[str, HeldLock | Stop] = {}  # A Stop marks an acquire in progress.
+        self._released: dict[str, int] = {}  # An acquire may still receive these tokens.
+
+    async def start(self, member: int | None) -> None:
+        """`member` has just opened the session, so it is a good choice for the keep-alives."""
+        try:
+            if self.ttl < 5:
+                log.warning('a TTL of %g s may expire during a leader election', self.ttl)
+            if _has_green_threads():
+                _warn_of_green_threads()
+            if member is not None:
+                self.context.keep_alives.current = member
+            keeper.get().spawn(self._keep_alive())
+            watchdog.get().spawn(self._watch())
+        except BaseException:
+            await self.close()
+            raise
+
+    async def close(self) -> bool:
+        """Returns False if the session had already expired or been closed by another client."""
+        if not self.abandon():
+            return True
+        return await self._clean_up(Request('DELETE', f'/v1/sessions/{self.id}')) is not False
+
+    def abandon(self) -> bool:
+        """Ends the session in this process, and leaves it to expire. Returns False if that was done."""
+        if self.is_inherited():
+            return False
+        with self.mutex:
+            if self._is_closed:
+                return False
+            self._is_closed = True
+            self.end('the session was closed')
+        return True
+
+    def end(self, why: str) -> None:
+        with self.mutex:
+            self.is_over = True
+            self._lose(why)
+            for claim in self._claims.values():
+                if isinstance(claim, Stop):
+                    claim.interrupt()
+        self._keeping.set()
+        self._watching.wake()
+
+    def give_up(self) -> None:
+        """Stops the keep-alives, so that the session expires even if the program hangs."""
+        self._keeping.set()
+
+    def is_inherited(self) -> bool:
+        return os.getpid() != self._pid
+
+    def age(self) -> float:
+        """Returns the age of the lease as a fraction of the TTL."""
+        return self._confirmed.age() / self.ttl
+
+    def attempt_limit(self) -> float:
+        return _attempt_limit(self.ttl)
+
+    def check(self) -> None:
+        if self.is_inherited():
+            raise _session_lost(self.id, 'a forked child does not own the sessions of its parent')
+        self.check_age()
+        if self.loss.why or self.is_over:
+            raise _session_lost(self.id, self.loss.why or 'the session was closed')
+
+    def check_age(self) -> None:
+        """Records the loss if the lease is too old. It runs before every read or renewal of the lease, so
+        an unobserved loss still counts."""
+        with self.mutex:
+            if (age := self.age()) >= LOST:
+                self._lose(f'no keep-alive was confirmed for {age * self.ttl:.1f} s')
+
+    def record(self, loss: Loss, why: str) -> None:
+        """Records a loss of the session or one of its locks. The caller must hold `mutex`."""
+        loss.record(why, min(EXIT - self.age(), EXIT - LOST) * self.ttl)
+        self._watching.wake()
+
+    @contextlib.contextmanager
+    def claiming(self, names: list[str], stop: Stop) -> Iterator[None]:
+        with self.mutex:
+            if taken := [name for name in names if name in self._claims]:
+                raise GavelError('already-held',
+                                 f'session {self.id} already holds or is waiting for {taken[0]}')
+            self._claims.update(dict.fromkeys(names, stop))
+        try:
+            yield
+        except BaseException:
+            self.forget(names)
+            raise
+
+    async def adopt(self, create: Callable[[], H], end: float, stop: Stop) -> H | None:
+        """Adds a lock once the lease is fresh. Returns None if the session is gone or time has run out."""
+        while True:
+            with self.mutex:
+                if not self.is_over and self.age() < JEOPARDY:
+                    lock = create()
+                    self._claims.update(dict.fromkeys(lock.names, lock))
+                    if lock.tend() < math.inf:
+                        self._watching.wake()
+                    return lock
+            if self.is_over or time.monotonic() >= end:
+                return None
+            await stop.pause(0.05)
+
+    def forget(self, names: list[str]) -> None:
+        with self.mutex:
+            for name in names:
+                self._claims.pop(name, None)
+
+    def was_released(self, name: str, token: int) -> bool:
+        return token <= self._released.get(name, 0)
+
+    async def release(self, names: list[str], token: int) -> bool:
+        """Returns False if a lock was not held. The token keeps a delayed request from releasing the next
+        hold."""
+        with self.mutex:
+            self._record_released(dict.fromkeys(names, token))
+        were_held = True
+        for name in names:
+            target = f'/v1/locks/{quote(name)}?session={self.id}&token={token}'
+            if (was_held := await self._clean_up(Request('DELETE', target))) is None:
+                break  # The next keep-alive finds the remaining locks.
+            were_held = were_held and was_held
+        return were_held
+
+    def tidying(self) -> tuple[float, float]:
+        """Returns the total and per-attempt limits of a release. A new connection takes four round trips."""
+        limit = min(max(TIDY_PATIENCE / 3, 5 * self.round_trip), ATTEMPT)
+        return 3 * limit, limit
+
+    def _record_released(self, tokens: dict[str, int]) -> None:
+        """Keeps the highest token, because a late keep-alive response may report an earlier hold."""
+        for name, token in tokens.items():
+            self._released[name] = max(token, self._released.get(name, 0))
+
+    async def _clean_up(self, request: Request) -> bool | None:
+        """Returns False if the first attempt found nothing to release, and None if no member responded."""
+        try:
+            await self.context.members.call(request, *self.tidying())
+        except GavelError as error:
+            if error.status in (404, 409):
+                return request.attempts > request.rejections
+            log.warning('%s %s failed; a later keep-alive or session expiry will clean up: %s',
+                        request.method, request.target, error)
+            return None
+        return True
+
+    def _locks(self) -> list[HeldLock]:
+        return [claim for claim in self._claims.values() if not isinstance(claim, Stop)]
+
+    def _is_in_use(self) -> bool:
+        """The program does not know the session of an acquire that is still waiting."""
+        return not self._is_closed and (not self.is_of_one_lock or bool(self._locks()))
+
+    def _lose(self, why: str) -> None:
+        for lock in self._locks():
+            lock.lose(why)
+        if not self.loss.why and self._is_in_use():
+            self.record(self.loss, why)
+            log_later(logging.WARNING, 'session %s is lost: %s', self.id, why)
+
+    async def _keep_alive(self) -> None:
+        with contextlib.suppress(Cancelled):
+            while True:
+                # A timer does not advance while the machine is suspended.
+                await self._keeping.pause(min((DUE - self.age()) * self.ttl, 1))
+                if self.age() >= DUE and not await self._renew():
+                    await self._keeping.pause(min(self.ttl / 60, 0.5))
+
+    async def _renew(self) -> bool:
+        members = self.context.keep_alives
+        request = Request('POST', f'/v1/sessions/{self.id}/keepalive', is_taken_back=True)
+        try:
+            with await members.slots.get().take(self._keeping):
+                sent = Stamp(self.context.clock)
+                answer = (await members.attempt(request, self.attempt_limit(), self._keeping)).json()
+        except Cancelled:
+            raise
+        except (GavelError, ValueError) as error:
+            log_later(logging.DEBUG, 'a keep-alive of %s failed: %s', self.id, error)
+            if isinstance(error, GavelError) and error.code == 'session-not-found':
+                self.end('the session expired or was closed, or an administrator requested the lock')
+            return False
+        with self.mutex:
+            self.check_age()
+            strays = self._reconcile(answer) if 'held' in answer else {}
+            self._confirmed, self.round_trip = sent, request.took
+        if not self.is_of_one_lock:
+            for name, token in strays.items():
+                in_background(self.release([name], token))
+        return True
+
+    def _reconcile(self, answer: dict[str, Any]) -> dict[str, int]:
+        """Returns the holds that have no local claim. An abandoned request may have been executed."""
+        held = {each['name']: each['token'] for each in answer['held']}
+        is_whole, last = len(held) == answer['held_count'], max(held, default='')
+        if not is_whole and not self._has_cut_list:
+            self._has_cut_list = True
+            log_later(logging.WARNING, 'the member lists only %d of the %d locks of session %s, so a forced '
+                      'release may go unnoticed: upgrade the cluster, or use more sessions',
+                      len(held), answer['held_count'], self.id)
+
+        def is_covered(name: str, token: int) -> bool:
+            """The list is sorted, so a cut one is complete up to its last name."""
+            return (is_whole or name <= last) and answer['revision'] >= token
+
+        for name, claim in self._claims.items():
+            if isinstance(claim, Stop):
+                if name in held:
+                    claim.interrupt()  # It may have no request open, or its member may have stalled.
+            elif is_covered(name, claim.token) and held.get(name) != claim.token:
+                claim.lose(f'{name} was revoked')
+        strays = {name: token for name, token in held.items() if name not in self._claims}
+        self._released = {name: token for name, token in self._released.items()
+                          if name in held or name in self._claims or not is_covered(name, token)}
+        self._record_released(strays)
+        return strays
+
+    async def _watch(self) -> None:
+        was_in_jeopardy = False
+        while True:
+            with self.mutex:
+                self.check_age()
+                due = min([math.inf if self._is_closed else self.loss.enforce(),
+                           *(lock.tend() for lock in self._locks())])
+                if self.is_over and due == math.inf:
+                    return
+                age = self.age()
+                if age >= JEOPARDY and not was_in_jeopardy and self._is_in_use():
+                    log_later(logging.WARNING, 'session %s may expire: keep-alives are not being confirmed',
+                              self.id)
+            was_in_jeopardy = age >= JEOPARDY
+            ahead = [(mark - age) * self.ttl for mark in (JEOPARDY, LOST) if mark > age]
+            await self._watching.pause(min(1.0, due, *ahead))
+
+
+async def open_lease(context: Context, ttl: float, patience: float, stop: Stop, *, lock_delay: float = 0,
+                     is_of_one_lock: bool = False, name: str | None = None, on_lost: OnLost = None) -> Lease:
+    validate_on_lost(on_lost)
+    body = {'name': name or context.session_name(), 'ttl': duration(ttl), 'lock_delay': duration(lock_delay),
+            'ends_with_locks': is_of_one_lock}
+    request = with_json('POST', '/v1/sessions', body)
+    began = Stamp(context.clock)  # A retry gets the session of the first attempt.
+    answer = await context.sequencer.write(request, patience, _opening_limit(context, ttl, patience), stop)
+    lease = Lease(context, answer.json()['id'], ttl, is_of_one_lock, began, request.took, on_lost)
+    await lease.start(request.member)
+    return lease
+
+
+async def open_by_acquire(context: Context, request: Request, ttl: float, patience: float,
+                          stop: Stop) -> tuple[Lease, int]:
+    """Sends an acquire that opens its own session. Returns that session and the token."""
+    began = Stamp(context.clock)  # A retry gets the session of the first attempt.
+
+    def lease_of(grant: Answer) -> Lease:
+        return Lease(context, grant.json()['session'], ttl, True, began, request.took)
+
+    grant = await context.sequencer.write(request, patience, _opening_limit(context, ttl, patience), stop,
+                                          undo=lambda late: lease_of(late).close())
+    lease = lease_of(grant)
+    await lease.start(request.member)
+    return lease, int(grant.json()['token'])
+
+
+def _attempt_limit(ttl: float) -> float:
+    return min(ttl / 6, 5)
+
+
+def _opening_limit(context: Context, ttl: float, patience: float) -> float:
+    return min(_attempt_limit(ttl), patience / len(context.members.endpoints))
+
+
+def _session_lost(id: str, why: str) -> SessionLost:
+    return SessionLost('session-lost', f'session {id}: {why}')
+
+
+def _has_green_threads() -> bool:
+    gevent, eventlet = sys.modules.get('gevent.monkey'), sys.modules.get('eventlet.patcher')
+    return bool((gevent and gevent.is_module_patched('threading'))
+                or (eventlet and eventlet.is_monkey_patched('thread')))
+
+
+@functools.cache
+def _warn_of_green_threads() -> None:
+    log.warning('gevent or eventlet has patched threading: while a greenlet does not yield, no keep-alives '
+                'are sent and on_lost has no effect, even with "exit"; call check() before each step')

@@ -1,0 +1,214 @@
+"""Keeps the contents of a cache equal to its prefix, and knows whether they are."""
+import contextlib
+import functools
+import logging
+import math
+import os
+import threading
+import time
+from collections.abc import Callable, Iterator
+from concurrent.futures import Future
+from typing import Literal
+
+from .cache_file import CacheFile
+from .callbacks import Call, Dispatcher, in_background, log_later
+from .clock import Stamp
+from .config import Change
+from .contents import Contents
+from .context import Context
+from .errors import CacheTimeout, Cancelled, GavelError, Unavailable
+from .members import as_final
+from .scheduling import Stop, in_thread
+from .watch import Batch, Watch
+
+State = Literal['ready', 'stale', 'stopped']
+OnChange = Callable[[list[Change], int], object]
+OnState = Callable[[State], object]
+# The contents are ready if they include every write that was completed this long ago.
+FRESHNESS = 4.5
+# With a valid file, the opening waits this long for the cluster.
+FILE_WAIT = 2.0
+SAVE_INTERVAL = 1.0
+
+
+class Replica:
+    """Runs on the background Loop. Any thread may read it, wait for it and stop it."""
+
+    def __init__(self, context: Context, prefix: str, on_change: OnChange | None, on_state: OnState | None,
+                 file: str | os.PathLike[str] | None, dispatcher: Callable[[], Dispatcher]) -> None:
+        self.contents = Contents()
+        self._prefix, self._on_change, self._on_state, self._pid = prefix, on_change, on_state, os.getpid()
+        self._file = None if file is None else CacheFile(file, prefix)
+        # States have their own dispatcher, because a blocked on_change is one cause of `stale`.
+        self._changes, self._states = dispatcher(), dispatcher()
+        self._following, self._monitoring, self._saving = Stop(), Stop(), Stop()
+        self._watch = Watch(context, prefix, self._following, patience=math.inf, needs_all_rights=True)
+        self._first_load: Future[None] = Future()
+        self._is_open = self._is_stopped = self._is_loaded = self._has_unsaved_changes = False
+        self._covers: Stamp | None = None
+        self._failure: GavelError | None = None
+        self._waiters: set[Stop] = set()
+        self._mutex = threading.RLock()  # This orders the reports of states.
+        self._reported: State | None = None
+
+    def state(self) -> State:
+        if self._is_stopped:
+            return 'stopped'
+        return 'ready' if self._freshness() > 0 and os.getpid() == self._pid else 'stale'
+
+    def error(self) -> GavelError | None:
+        return self._cause() if self.state() == 'stale' else None
+
+    async def open(self, timeout: float, stop: Stop) -> None:
+        try:
+            stored = await stop.result(in_thread(self._file.load)) if self._file else None
+            in_background(self._follow())
+            try:
+                await stop.result(self._first_load, min(timeout, math.inf if stored is None else FILE_WAIT))
+            except (TimeoutError, GavelError):
+                stop.check()
+                if stored is None:
+                    raise as_final(self._cause() or Unavailable(
+                        'unreachable', f'the prefix {self._prefix!r} was not loaded in time')) from None
+                self.contents.apply(stored.revision, self.contents.difference(stored))
+            self._is_open = True
+            self._report_state()
+            in_background(self._monitor())
+            if self._file:
+                await self._save(self._file, stop)
+                in_background(self._keep_saving(self._file))
+        except BaseException:
+            self._on_state = None
+            self._stop()
+            raise
+
+    def close(self) -> Future[None] | None:
+        """Returns the future of the last write to the file, if there is one."""
+        if self._is_stopped or os.getpid() != self._pid:
+            self._is_stopped = True
+            return None
+        self._stop()
+        if self._file and self._is_loaded:
+            return in_thread(functools.partial(self._file.save, self.contents.snapshot, is_last=True))
+        return None
+
+    async def wait_for(self, revision: int, timeout: float | None, stop: Stop) -> None:
+        end = time.monotonic() + (math.inf if timeout is None else timeout)
+        self._waiters.add(stop)
+        try:
+            # The revision of a file may belong to another cluster.
+            while not self._is_loaded or self.contents.revision < revision:
+                if self._is_stopped:
+                    raise Cancelled('cancelled', f'the cache of {self._prefix!r} is closed')
+                if time.monotonic() >= end:
+                    raise CacheTimeout('timed-out', f'the cache of {self._prefix!r} is {self.state()} at '
+                                       f'revision {self.contents.revision}, and has not reached {revision}')
+                await stop.pause(end - time.monotonic())
+        finally:
+            self._waiters.discard(stop)
+
+    def _stop(self) -> None:
+        self._is_stopped = True
+        for stop in (self._following, self._monitoring, self._saving):
+            stop.set()
+        self._wake_waiters()
+        self._report_state()
+
+    def _freshness(self) -> float:
+        """Returns the seconds for which the contents stay ready."""
+        return FRESHNESS - self._covers.age() if self._covers else 0
+
+    def _cause(self) -> GavelError | None:
+        return self._watch.poller.failure or self._failure
+
+    def _wake_waiters(self) -> None:
+        for waiter in self._waiters.copy():
+            waiter.wake()
+
+    async def _follow(self) -> None:
+        pause = 0.05
+        with contextlib.suppress(Cancelled):
+            while True:
+                try:
+                    batch = await self._watch.next()
+                except (GavelError, ValueError, LookupError) as error:
+                    self._following.check()
+                    self._record_failure(error)
+                    await self._following.pause(pause)
+                    pause = min(2 * pause, 1)
+                    continue
+                self._failure, pause = None, 0.05
+                await self._accept(batch)
+
+    def _record_failure(self, error: Exception) -> None:
+        self._failure = failure = error if isinstance(error, GavelError) else Unavailable(
+            'bad-response', f'a response is malformed: {error!r}')
+        # Waiting does not help in these cases.
+        if (failure.status == 400 or failure.code == 'partial-rights') and not self._first_load.done():
+            self._first_load.set_exception(failure)
+
+    async def _accept(self, batch: Batch) -> None:
+        calls = self._apply(batch)
+        if self._on_change and self._is_open and batch.revisions:
+            await self._following.result(self._changes.submit(calls))
+        else:
+            for _ in calls:
+                pass
+        if batch.covers:
+            self._report_state()  # The monitor may not have run since the contents became stale.
+            self._covers = batch.covers
+            self._report_state()
+        if not self._first_load.done():
+            self._first_load.set_result(None)
+
+    def _apply(self, batch: Batch) -> Iterator[Call]:
+        """Applies one revision at a time, and yields the call of on_change after each."""
+        steps = [(each.number, each.changes) for each in batch.revisions]
+        if batch.reset:
+            entries = {each.key: each.entry for _, page in steps for each in page if each.entry}
+            steps = [(batch.revision, self.contents.difference(entries))]
+        elif batch.revision > self.contents.revision:
+            steps.append((batch.revision, []))
+        for revision, changes in steps:
+            if self._is_stopped:
+                return
+            self.contents.apply(revision, changes)
+            self._is_loaded = True
+            self._wake_waiters()
+            if (changes or batch.reset) and not self._has_unsaved_changes:
+                self._has_unsaved_changes = True
+                self._saving.wake()
+            if changes and self._on_change:
+                yield functools.partial(self._on_change, changes, revision)
+
+    def _report_state(self) -> None:
+        with self._mutex:
+            if not self._is_open or (state := self.state()) == self._reported:
+                return
+            if self._reported:
+                self._states.post(self._on_state, state)
+            self._reported = state
+        if state == 'stale':
+            log_later(logging.WARNING, 'the cache of %r is stale: %s', self._prefix,
+                      self._cause() or 'no recent response of the cluster has been applied')
+
+    async def _monitor(self) -> None:
+        with contextlib.suppress(Cancelled):
+            while True:
+                left = self._freshness()
+                self._report_state()
+                # A timer does not advance while the machine is suspended.
+                await self._monitoring.pause(min(left, 1) if left > 0 else 1)
+
+    async def _save(self, file: CacheFile, stop: Stop) -> None:
+        if self._has_unsaved_changes:
+            self._has_unsaved_changes = False
+            await stop.result(in_thread(lambda: file.save(self.contents.snapshot)))
+
+    async def _keep_saving(self, file: CacheFile) -> None:
+        with contextlib.suppress(Cancelled):
+            while True:
+                due = time.monotonic() + SAVE_INTERVAL
+                while (left := due - time.monotonic()) > 0 or not self._has_unsaved_changes:
+                    await self._saving.pause(left if left > 0 else math.inf)
+                await self._save(file, self._saving)
