@@ -3,10 +3,14 @@
 import {Acquire} from './acquiring.js';
 import {Config} from './config.js';
 import {isToken} from './endpoints.js';
-import {rejectUnknown} from './errors.js';
-import {Members, PATIENCE} from './members.js';
+import {GavelError} from './errors.js';
+import {Members, PATIENCE, Request, inPath} from './members.js';
+import {validateOptions} from './options.js';
+import {inspectLock} from './reading.js';
+import {Registration} from './registration.js';
 import {Sequencer} from './sequencer.js';
 import {openSession} from './session.js';
+import {observe} from './watching.js';
 
 /** @import * as Api from '../index.js' */
 /** @import {Platform} from './platform.js' */
@@ -19,26 +23,37 @@ import {openSession} from './session.js';
  * @property {number} oldClusterUntil Until this clock time, the cluster counts as too old to open a session
  *           within an acquire.
  * @property {() => number} [clock]
+ * @property {string} [author]
+ * @property {string} [sessionName]
  * @property {(message: string) => void} warn
+ * @property {(message: string) => void} warnOnce
  */
 
 const OF_SESSIONS = ['signal', 'ttl', 'lockDelay'];
 const OF_LEADERS = [...OF_SESSIONS, 'timeout', 'metadata', 'holdAtMost', 'onLost'];
 const OF_LOCKS = [...OF_LEADERS, 'shared', 'limit', 'session'];
+// A new leader waits at most this long for a read that only serves a warning.
+const CHECK_TIME = 1000;
 
 export class Client extends Config {
     #context;
 
     /** @param {Platform} platform @param {Api.ClientOptions} options */
     constructor(platform, options) {
-        rejectUnknown(options, ['endpoints', 'token', 'tokenFile', 'ca', 'cert', 'certKey', 'clock', 'warn']);
+        validateOptions(options, ['endpoints', 'token', 'tokenFile', 'ca', 'cert', 'certKey', 'clock', 'warn',
+                                  'author', 'sessionName']);
         if (!isToken(options.token ?? '')) throw new TypeError('the access token must be a single line of ASCII');
         const settings = platform.settings(options);
         const members = new Members(settings, platform.transport(settings));
         const sequencer = new Sequencer(members, platform.randomId, options.clock ?? platform.clock);
+        const {clock, author, sessionName} = options, warned = new Set();
+        const warn = options.warn ?? ((message) => console.warn(`gavel: ${message}`));
         /** @type {Context} */
-        const context = {platform, members, sequencer, oldClusterUntil: -Infinity,
-                         clock: options.clock, warn: options.warn ?? ((message) => console.warn(`gavel: ${message}`))};
+        const context = {platform, members, sequencer, oldClusterUntil: -Infinity, clock, author, sessionName, warn,
+                         warnOnce(message) {
+                             if (!warned.has(message)) warn(message);
+                             warned.add(message);
+                         }};
         super(context);
         this.#context = context;
     }
@@ -57,51 +72,97 @@ export class Client extends Config {
     /** @param {string | readonly string[]} names @param {Api.LockOptions} options @returns {Promise<Api.Lock>} */
     async acquire(names, options = {}) {
         validateOptions(options, OF_LOCKS);
-        const {session, ttl, lockDelay, holdAtMost, onLost} = options;
-        if (session && (ttl ?? lockDelay ?? holdAtMost) !== undefined) {
-            throw new TypeError('ttl, lockDelay and holdAtMost cannot be used with an existing session');
-        }
-        if (onLost === 'exit' ? !this.#context.platform.exit : onLost !== undefined && typeof onLost !== 'function') {
-            throw new TypeError('onLost must be a function, or "exit" on the main thread of Node.js');
-        }
-        return new Acquire(this.#context, names, options).run();
+        return this.#acquire(names, options);
     }
 
     /**
      * @template T
-     * @param {string} name @param {unknown} value @param {Api.LeadOptions | Api.Block<T>} options
-     * @param {Api.Block<T>} [block] @returns {Promise<T>}
+     * @param {string} name @param {unknown} value @param {Api.LeadOptions | Api.Term<T>} options
+     * @param {Api.Term<T>} [block] @returns {Promise<T>}
      */
     async lead(name, value, options, block) {
         if (typeof options === 'function') return this.lead(name, value, {}, options);
         if (typeof block !== 'function') throw new TypeError('lead() requires a function');
-        rejectUnknown(options, OF_LEADERS);
-        return this.lock(name, options, async (lock) => {
-            await this.put(name, value, {guard: lock, session: lock.session, signal: options.signal});
+        validateOptions(options, OF_LEADERS);
+        const lock = await this.#acquire(name, options);
+        /** @type {Api.Leadership['proclaim']} */
+        const proclaim = async (next, given = {}) => {
+            validateOptions(given, ['signal']);
+            return this.put(name, next, {...given, guard: lock});
+        };
+        const leadership = Object.assign(lock, {election: name, proclaim});
+        return holding(lock, async () => {
+            await this.#warnOfOrdinaryKey(name, options.signal);
+            await proclaim(value, {signal: options.signal});
             lock.check();
-            return block(lock);
+            return block(leadership);
         });
     }
 
-    /** @param {Api.SessionOptions} options @returns {Promise<Api.Session>} */
+    /** @param {string} name @param {Api.Cancellable} options */
+    async leader(name, options = {}) {
+        return this.get(name, options);
+    }
+
+    /** @param {string} name @param {Api.ObserveOptions} options */
+    observe(name, options = {}) {
+        validateOptions(options, ['signal', 'onContact']);
+        return observe(this.#context, name, options);
+    }
+
+    /** @param {string} name @param {Api.Cancellable} options */
+    async inspectLock(name, options = {}) {
+        validateOptions(options, ['signal']);
+        return inspectLock(this.#context.members, name, options.signal);
+    }
+
+    /** @param {Api.NamedSessionOptions} options @returns {Promise<Api.Session>} */
     async session(options = {}) {
-        validateOptions(options, OF_SESSIONS);
+        validateOptions(options, [...OF_SESSIONS, 'name', 'onLost']);
+        this.#validateOnLost(options);
         return openSession(this.#context, options, false, PATIENCE);
+    }
+
+    /**
+     * @param {string} key @param {unknown} value @param {Api.RegisterOptions} options
+     * @returns {Promise<Api.Registration>}
+     */
+    async register(key, value, options = {}) {
+        validateOptions(options, ['signal', 'ttl', 'onState']);
+        return Registration.open(this.#context, this, key, value, options);
     }
 
     close() {
         this.#context.members.close();
     }
-}
 
-/** @param {Api.LockOptions} options @param {string[]} known */
-function validateOptions(options, known) {
-    rejectUnknown(options, known);
-    for (const name of /** @type {const} */ (['ttl', 'lockDelay', 'timeout', 'holdAtMost'])) {
-        const time = options[name];
-        // A deadline of NaN would never be reached, and a string would be concatenated with the time.
-        if (time !== undefined && (typeof time !== 'number' || Number.isNaN(time))) {
-            throw new TypeError(`${name} must be a number of milliseconds`);
+    /** @param {string | readonly string[]} names @param {Api.LockOptions} options */
+    #acquire(names, options) {
+        const {session, ttl, lockDelay, holdAtMost} = options;
+        if (session && (ttl ?? lockDelay ?? holdAtMost) !== undefined) {
+            throw new TypeError('ttl, lockDelay and holdAtMost cannot be used with an existing session');
+        }
+        this.#validateOnLost(options);
+        return new Acquire(this.#context, names, options).run();
+    }
+
+    /** @param {{onLost?: unknown}} options */
+    #validateOnLost({onLost}) {
+        if (onLost === 'exit' ? !this.#context.platform.exit : onLost !== undefined && typeof onLost !== 'function') {
+            throw new TypeError('onLost must be a function, or "exit" on the main thread of Node.js');
+        }
+    }
+
+    /** @param {string} name @param {AbortSignal} [signal] */
+    async #warnOfOrdinaryKey(name, signal) {
+        const {members, warn} = this.#context;
+        try {
+            const {header} = await members.call(new Request('GET', `/v1/config/${inPath(name)}`), {patience: CHECK_TIME, signal});
+            if (header('gavel-session')) return;
+            warn(`the election ${name} overwrites the ordinary key ${name}, and deletes it at the end of the term`);
+        } catch (error) {
+            // The key is usually missing, and a leader does not need the right to read it.
+            if (!(error instanceof GavelError)) throw error;
         }
     }
 }

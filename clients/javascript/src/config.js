@@ -1,29 +1,34 @@
 // This module implements keys and transactions. index.d.ts describes the methods.
 
-import {LockLost, codeOf, rejectUnknown} from './errors.js';
+import {Cache} from './cache.js';
+import {LockLost, codeOf} from './errors.js';
 import {REVOKED} from './lease.js';
 import {Lock} from './lock.js';
-import {PATIENCE, Request, inPath, withJson} from './members.js';
-import {Entry, encoded, entryOf, sent} from './values.js';
-import {pages, watch} from './watching.js';
+import {Request, inPath, withJson} from './members.js';
+import {validateOptions} from './options.js';
+import {history, pages, read} from './reading.js';
+import {encoded, entryOf, inHeader, sent} from './values.js';
+import {watch} from './watching.js';
 
 /** @import * as Api from '../index.js' */
 /** @import {Context} from './client.js' */
 
+const OF_WRITES = ['signal', 'guard', 'author', 'reason'];
+
 export class Config {
+    #context;
     #members;
-    #sequencer;
 
     /** @param {Context} context */
-    constructor({members, sequencer}) {
-        this.#members = members;
-        this.#sequencer = sequencer;
+    constructor(context) {
+        this.#context = context;
+        this.#members = context.members;
     }
 
     /** @param {string} key @param {Api.Cancellable} options */
     async get(key, options = {}) {
-        rejectUnknown(options, ['signal']);
-        return this.#read(key, '', options.signal).catch((error) => {
+        validateOptions(options, ['signal']);
+        return read(this.#members, key, options).catch((error) => {
             if (codeOf(error) === 'key-not-found') return null;
             throw error;
         });
@@ -31,17 +36,20 @@ export class Config {
 
     /** @param {string} key @param {unknown} value @param {Api.PutOptions} options @returns {Promise<number>} */
     async put(key, value, options = {}) {
-        rejectUnknown(options, ['signal', 'guard', 'ifRevision', 'session', 'contentType']);
+        validateOptions(options, [...OF_WRITES, 'ifRevision', 'session', 'contentType']);
         if (/[^ -~]/.test(options.contentType ?? '')) throw new TypeError('contentType must be a single line of ASCII');
         const [body, ownType] = encoded(value);
-        const target = `/v1/config/${inPath(key)}${options.session ? `?session=${options.session.id}` : ''}`;
+        // Without its session, the key of an election would outlive the leader.
+        const {guard} = options, isOfElection = guard instanceof Lock && guard.election === key;
+        const session = options.session ?? (isOfElection ? guard.session : undefined);
+        const target = `/v1/config/${inPath(key)}${session ? `?session=${session.id}` : ''}`;
         const request = new Request('PUT', target, body, {'Content-Type': options.contentType ?? ownType});
         return (await this.#write(request, options)).revision;
     }
 
     /** @param {string} key @param {Api.DeleteOptions} options */
     async delete(key, options = {}) {
-        rejectUnknown(options, ['signal', 'guard', 'ifRevision', 'recursive']);
+        validateOptions(options, [...OF_WRITES, 'ifRevision', 'recursive']);
         const target = `/v1/config/${inPath(key)}${options.recursive ? '?recursive=true' : ''}`;
         return this.#write(new Request('DELETE', target), options).then(() => true, (error) => {
             if (codeOf(error) === 'key-not-found') return false;
@@ -49,10 +57,10 @@ export class Config {
         });
     }
 
-    /** @param {Api.Cancellable} options @returns {AsyncGenerator<Entry, void, void>} */
+    /** @param {Api.Cancellable} options @returns {AsyncGenerator<Api.Entry, void, void>} */
     async* entries(prefix = '', options = {}) {
-        rejectUnknown(options, ['signal']);
-        for await (const page of pages(this.#members, prefix, PATIENCE, options.signal)) {
+        validateOptions(options, ['signal']);
+        for await (const page of pages(prefix, (request) => this.#members.call(request, options))) {
             for (const item of page.items) yield entryOf(item);
         }
     }
@@ -63,7 +71,7 @@ export class Config {
      * @returns {Promise<Api.Outcome>}
      */
     async transact(conditions, then, otherwise = [], options = {}) {
-        rejectUnknown(options, ['signal', 'guard']);
+        validateOptions(options, OF_WRITES);
         const parts = {if: conditions.map(sent), then: then.map(sent), else: otherwise.map(sent)};
         const answer = await this.#write(withJson('POST', '/v1/transactions?values=base64', parts), options);
         const got = new Map();
@@ -72,27 +80,40 @@ export class Config {
             if (!item.exists) got.set(item.key, null);
             else if ('value' in item) got.set(item.key, entryOf(item));
             // The response to a retry includes only values that are still current.
-            else got.set(item.key, await this.#read(item.key, `?revision=${item.revision}`, options.signal));
+            else got.set(item.key, await read(this.#members, item.key, {revision: item.revision, signal: options.signal}));
         }
         return {succeeded: answer.succeeded, revision: answer.revision, got};
     }
 
     /** @param {Api.WatchOptions} options */
     watch(prefix = '', options = {}) {
-        rejectUnknown(options, ['signal', 'since']);
-        return watch(this.#members, prefix, options);
+        validateOptions(options, ['signal', 'since', 'onContact']);
+        return watch(this.#context, prefix, options);
     }
 
-    /** @param {string} key @param {string} query @param {AbortSignal} [signal] */
-    async #read(key, query, signal) {
-        const request = new Request('GET', `/v1/config/${inPath(key)}${query}`);
-        const {body, header} = await this.#members.call(request, {signal});
-        return new Entry(key, body, header('content-type'), Number(header('etag').replace(/\D/g, '')),
-                         Number(header('gavel-version')));
+    /** @param {string} prefix @param {Api.CacheOptions} options @returns {Promise<Api.Cache>} */
+    async cache(prefix, options = {}) {
+        validateOptions(options, ['signal', 'onChange', 'onState', 'file', 'timeout']);
+        return Cache.open(this.#context, prefix, options);
+    }
+
+    /** @param {string} key @param {Api.HistoryOptions} options */
+    async history(key, options = {}) {
+        validateOptions(options, ['signal', 'limit']);
+        const {limit = Infinity, signal} = options;
+        if (limit !== Infinity && !(Number.isInteger(limit) && limit >= 0)) throw new TypeError('limit must be a whole number');
+        return history(this.#members, key, limit, signal);
     }
 
     /** @param {Request} request @param {Api.WriteOptions & {ifRevision?: number}} options */
-    async #write(request, {ifRevision, guard, signal}) {
+    async #write(request, options) {
+        const {ifRevision, guard, signal, author = this.#context.author, reason} = options;
+        if (ifRevision === undefined && 'ifRevision' in options) {
+            this.#context.warnOnce('ifRevision is undefined, so the write is unconditional: '
+                + 'write `ifRevision: entry?.revision ?? 0` to require that a missing key is still missing');
+        }
+        if (author) request.headers['Gavel-Author'] = inHeader(author);
+        if (reason) request.headers['Gavel-Reason'] = inHeader(reason);
         if (ifRevision === 0) request.headers['If-None-Match'] = '*';
         else if (ifRevision !== undefined) request.headers['If-Match'] = `"${ifRevision}"`;
         if (guard !== undefined) {
@@ -100,9 +121,9 @@ export class Config {
             request.headers['Gavel-Lock'] = await guard.guard();
         }
         try {
-            return (await this.#sequencer.write(request, {signal})).json();
+            return (await this.#context.sequencer.write(request, {signal})).json();
         } catch (error) {
-            if (error instanceof LockLost && guard instanceof Lock) guard.lose(REVOKED);
+            if (error instanceof LockLost && guard instanceof Lock) guard.loss.lose(REVOKED);
             throw error;
         }
     }

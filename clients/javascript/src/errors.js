@@ -18,17 +18,36 @@ export class Conflict extends GavelError { name = /** @type {const} */ ('Conflic
 export class LockTimeout extends GavelError { name = /** @type {const} */ ('LockTimeout'); }
 export class LockLost extends GavelError { name = /** @type {const} */ ('LockLost'); }
 
-/** @param {unknown} error */
-export function codeOf(error) {
-    return error instanceof GavelError ? error.code : '';
+// The next two are causes of an Unavailable error.
+export class Silence extends Error {}
+
+export class TlsFailure extends Error {
+    /** @param {Error} cause @param {boolean} isInHandshake */
+    constructor(cause, isInHandshake) {
+        super(cause.message.trim(), {cause});
+        this.isInHandshake = isInHandshake;
+    }
 }
 
 /**
- * A misspelt option must not be ignored, because it may be a condition or a time limit.
- * @param {object} options @param {string[]} known
+ * Returns the failure that says more about the cause, or else the later one.
+ * @param {GavelError | undefined} earlier @param {GavelError} later
  */
-export function rejectUnknown(options, known) {
-    if (typeof options !== 'object') throw new TypeError('options must be an object');
-    const unknown = Object.keys(options).find((name) => !known.includes(name));
-    if (unknown) throw new TypeError(`unknown option ${unknown}; valid options are ${known.join(', ')}`);
+export function moreInformative(earlier, later) {
+    const rank = (/** @type {GavelError} */ {status, cause}) =>
+        status ? 3 : cause instanceof TlsFailure ? 2 : cause instanceof Silence ? 0 : 1;
+    return earlier && rank(earlier) > rank(later) ? earlier : later;
+}
+
+/**
+ * Calls a callback of the program without waiting for it. Its failure is only a warning.
+ * @param {(message: string) => void} warn @param {string} name @param {() => unknown} call
+ */
+export function callSafely(warn, name, call) {
+    (async () => call())().catch((error) => warn(`${name} failed: ${error?.stack ?? error}`));
+}
+
+/** @param {unknown} error */
+export function codeOf(error) {
+    return error instanceof GavelError ? error.code : '';
 }

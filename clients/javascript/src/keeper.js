@@ -3,6 +3,7 @@
 import {codeOf} from './errors.js';
 import {DUE, ENDED, LEASE_EXPIRED, LOST, Lease, OVERDUE, REVOKED} from './lease.js';
 import {Members, Request} from './members.js';
+import {compareNames} from './values.js';
 import {after, pause} from './waiting.js';
 
 /** @import {Stamp} from './lease.js' */
@@ -16,7 +17,7 @@ import {after, pause} from './waiting.js';
  *            current: number}} Keep
  * @typedef {Keep | {do: 'skew', skew: number} | {do: 'hold', hold: Hold} | {do: 'drop'}
  *           | {do: 'lose', name: string, why: number} | {do: 'forget', name: string}} Order
- * @typedef {{is: 'confirmed', sent: Stamp, took: number, held: Held[]} | {is: 'over'}
+ * @typedef {{is: 'confirmed', sent: Stamp, took: number, held: Held[], isCut: boolean} | {is: 'over'}
  *           | {is: 'lost', name: string, token: number, why: number}} KeeperEvent
  */
 
@@ -101,21 +102,25 @@ class KeptSession {
             return false;
         }
         this.#checkDeadlines();  // An unobserved loss still counts.
-        if (answer.held && answer.held.length === answer.held_count) this.#reconcile(answer.held, answer.revision);
+        const {held = [], held_count: count = 0, revision} = answer, isCut = held.length < count;
+        if (answer.held) this.#reconcile(held, isCut, revision);
         this.#lease.confirm(sent);
-        this.#emit({is: 'confirmed', sent, took: this.#lease.now()[0] - sent[0], held: answer.held ?? []});
+        this.#emit({is: 'confirmed', sent, took: this.#lease.now()[0] - sent[0], held, isCut});
         this.#checkDeadlines();
         return true;
     }
 
     /**
-     * The revision is checked because a lagging member may not know of a grant yet.
-     * @param {Held[]} held @param {number} revision
+     * The revision is checked because a lagging member may not know of a grant yet. The list is sorted, so one that is
+     * cut still covers the names up to its last.
+     * @param {Held[]} held @param {boolean} isCut @param {number} revision
      */
-    #reconcile(held, revision) {
+    #reconcile(held, isCut, revision) {
+        const isCovered = (/** @type {string} */ name) => !isCut || compareNames(name, held.at(-1)?.name ?? '') <= 0;
         const tokens = new Map(held.map(({name, token}) => [name, token]));
         for (const [first, {names, token}] of this.#holds) {
-            if (revision >= token && names.some((name) => tokens.get(name) !== token)) this.#lose(first, REVOKED);
+            const isGone = names.some((name) => tokens.get(name) !== token && isCovered(name));
+            if (isGone && revision >= token) this.#lose(first, REVOKED);
         }
     }
 

@@ -1,7 +1,7 @@
 // Members presents the cluster as one server. Any member can serve any request, so a failed request is retried at the
 // next one.
 
-import {Conflict, GavelError, LockLost, Unavailable} from './errors.js';
+import {Conflict, GavelError, LockLost, Silence, TlsFailure, Unavailable, moreInformative} from './errors.js';
 import {after, onAbort, pause} from './waiting.js';
 
 /** @import {Endpoint} from './endpoints.js' */
@@ -13,8 +13,10 @@ export const ATTEMPT = 5_000;
 export const LONGEST_WAIT = 25_000;
 // A timer that fires this late indicates a blocked event loop, not an unresponsive member.
 const BLOCKED = 300;
+// Credentials may be revoked shortly before their files are replaced, so a 401 is final only after this long.
+const RENEWAL_TIME = 3000, RENEWAL_PAUSE = 250;
 const RETRYABLE = [408, 429, 502, 503, 504];
-const NEVER_SENT = ['ECONNREFUSED', 'ENOENT', 'ENOTFOUND', 'EAI_AGAIN'];
+const NEVER_SENT = ['ECONNREFUSED', 'ENOENT', 'ENOTFOUND', 'EAI_AGAIN', 'bad-file'];
 
 export class Request {
     attempts = 0;  // This many attempts may have reached a member.
@@ -22,7 +24,14 @@ export class Request {
     took = 0;  // This is the duration of the latest attempt.
     revision = 0;  // This is the Gavel-Revision of the latest response.
     waits = false;  // The member keeps the request open until something happens.
+    isPoll = false;  // The member keeps the request open only briefly, and the caller has a free turn.
     isUrgent = false;  // The awaited event has already happened.
+    /** @type {number | undefined} This member sent the latest response. */
+    servedBy;
+    /** @type {number | undefined} The next attempt goes to this member instead of the current one. */
+    prefers;
+    /** @type {{token?: string, files?: string}} The latest attempt used these, if they can be renewed. */
+    credentials = {};
 
     /**
      * @param {string} method @param {string} target @param {Uint8Array} [body]
@@ -81,6 +90,9 @@ export class Members {
     current = 0;
     revision = 0;  // This is the highest Gavel-Revision received.
     #transport;
+    #wasAuthenticated = false;
+    /** @type {{credentials: string, since: number} | undefined} Members respond to these credentials with 401. */
+    #refusal;
 
     /** @param {Settings} settings @param {Transport} transport */
     constructor(settings, transport) {
@@ -97,7 +109,7 @@ export class Members {
     async call(request, {patience = PATIENCE, limit = ATTEMPT, signal} = {}) {
         let end = performance.now() + patience, hasGrace = true;
         const left = () => end - performance.now();
-        /** @type {Unavailable | undefined} */
+        /** @type {GavelError | undefined} */
         let bestError;
         for (let rest = 50; ; rest = Math.min(2 * rest, 1000)) {
             for (let asked = 0; asked < this.count; asked++) {
@@ -105,8 +117,7 @@ export class Members {
                     return await this.attempt(request, Math.max(Math.min(limit, left()), 50), signal);
                 } catch (failure) {
                     if (!(failure instanceof Unavailable)) throw failure;
-                    // An error from a member is more informative than a connection failure.
-                    if (!bestError || failure.status || (!bestError.status && left() > 0)) bestError = failure;
+                    bestError = moreInformative(bestError, failure);
                     if (hasGrace && left() < -BLOCKED) [end, hasGrace] = [performance.now() + BLOCKED, false];
                     if (left() <= 0) throw bestError;
                 }
@@ -125,14 +136,16 @@ export class Members {
         for (let turns = 0; ; turns++) {
             signal?.throwIfAborted();
             const stop = new AbortController();
-            const forget = [signal, interrupt].map((each) => onAbort(each, () => stop.abort('no response')));
+            const forget = [signal, interrupt].map((each) => onAbort(each, () => stop.abort(new Silence('no response'))));
             let at = -1;
             /** @type {Turn | undefined} */
             let turn;
             try {
                 if (request.waits) turn = await this.#transport.turn?.(request.isUrgent, stop.signal);
-                at = (this.current + turns) % this.count;
-                const answer = await this.#exchange(this.settings.endpoints[at], request, limit, stop, turn);
+                at = request.prefers ?? (this.current + turns) % this.count;
+                request.prefers = undefined;
+                const answer = await this.#exchangeAcrossRenewal(this.settings.endpoints[at], request, limit, stop, turn);
+                request.servedBy = at;
                 // A member without a leader sends no watch events.
                 if (answer.header('gavel-leader') === 'none') this.#advance(at);
                 return answer;
@@ -141,15 +154,20 @@ export class Members {
                 if (error instanceof GavelError && !(error instanceof Unavailable)) throw error;
                 if (turn?.signal.aborted && !interrupt?.aborted) continue;
                 this.#advance(at);
-                if (NEVER_SENT.includes(Object(error).code)) request.attempts--;
                 if (error instanceof Unavailable) throw error;
-                const why = stop.signal.aborted ? stop.signal.reason : error;
-                throw new Unavailable('unreachable', `${this.settings.endpoints.at(at)?.url}: ${why}`);
+                const cause = stop.signal.aborted ? stop.signal.reason : error;
+                const detail = `${this.settings.endpoints.at(at)?.url}: ${cause.message || cause.code}`;
+                throw Object.assign(new Unavailable('unreachable', detail), {cause});
             } finally {
                 forget.forEach((each) => each());
                 turn?.end();
             }
         }
+    }
+
+    // Returns a turn for a request that waits only briefly, or undefined if all connections for waiting are in use.
+    freeTurn() {
+        return this.#transport.freeTurn ? this.#transport.freeTurn() : {end() {}};
     }
 
     close() {
@@ -173,13 +191,47 @@ export class Members {
     }
 
     /**
+     * Repeats a request whose credentials were refused, if their files have changed or may be about to change.
+     * @param {Endpoint} endpoint @param {Request} request @param {number} limit
+     * @param {AbortController} stop @param {Turn} [turn]
+     */
+    async #exchangeAcrossRenewal(endpoint, request, limit, stop, turn) {
+        for (;;) {
+            try {
+                return await this.#exchange(endpoint, request, limit, stop, turn);
+            } catch (error) {
+                const isRefused = error instanceof GavelError && error.status === 401;
+                if (!this.#transport.renew || !(isRefused || error instanceof TlsFailure)) throw error;
+                if (this.#transport.renew(request)) continue;
+                if (!isRefused || !this.#mayBeRenewedSoon(request)) throw error;
+                await pause(RENEWAL_PAUSE, stop.signal);
+            }
+        }
+    }
+
+    /** @param {Request} refused */
+    #mayBeRenewedSoon(refused) {
+        const credentials = JSON.stringify(refused.credentials), now = performance.now();
+        if (this.#refusal?.credentials !== credentials) this.#refusal = {credentials, since: now};
+        return this.#wasAuthenticated && now < this.#refusal.since + RENEWAL_TIME;
+    }
+
+    /**
      * @param {Endpoint} endpoint @param {Request} request @param {number} limit
      * @param {AbortController} stop @param {Turn} [turn]
      */
     async #exchange(endpoint, request, limit, stop, turn) {
-        const giveUp = () => stop.abort('no response');
+        const giveUp = () => stop.abort(new Silence('no response'));
         const forgetTurn = onAbort(turn?.signal, giveUp);
-        let timer = after(limit, giveUp);
+        const startTimer = () => {
+            const due = performance.now() + limit;
+            return after(limit, () => {
+                // After a blocked event loop, the response may have arrived without being read yet.
+                if (performance.now() - due > BLOCKED) timer = after(BLOCKED, giveUp);
+                else giveUp();
+            });
+        };
+        let timer = startTimer();
         request.attempts++;
         const began = performance.now();
         try {
@@ -187,17 +239,26 @@ export class Members {
             const answer = await this.#transport.exchange(endpoint, request, stop.signal, () => {
                 forgetTurn();
                 clearTimeout(timer);
-                if (!stop.signal.aborted) timer = after(limit, giveUp);
+                if (!stop.signal.aborted) timer = startTimer();
             });
             request.revision = Number(answer.header('gavel-revision')) || 0;
             this.revision = Math.max(this.revision, request.revision);
             if (answer.isRejection()) request.rejections++;
+            if (request.revision && answer.status !== 401) this.#wasAuthenticated = true;
             return checkResponse(endpoint, answer);
+        } catch (error) {
+            if (wasNeverSent(error)) request.attempts--;
+            throw error;
         } finally {
             request.took = performance.now() - began;
             clearTimeout(timer);
         }
     }
+}
+
+/** @param {unknown} error */
+function wasNeverSent(error) {
+    return error instanceof TlsFailure ? error.isInHandshake : NEVER_SENT.includes(Object(error).code);
 }
 
 /** @param {Endpoint} endpoint @param {MemberResponse} answer */

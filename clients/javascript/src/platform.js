@@ -1,6 +1,6 @@
 // These types describe what the client needs from Node or a browser. Only node/ and browser/ know which it is.
 
-/** @import {ClientOptions} from '../index.js' */
+/** @import {ClientOptions, Entry, Snapshot} from '../index.js' */
 /** @import {Endpoint} from './endpoints.js' */
 /** @import {KeeperChannel} from './channel.js' */
 /** @import {MemberResponse, Request} from './members.js' */
@@ -8,7 +8,21 @@
 /**
  * Settings are plain data, so that they can be sent to the worker.
  * @typedef {{endpoints: Endpoint[], token?: string, tokenFile?: string, ca?: string, cert?: string,
- *            certKey?: string, addresses?: Map<string, {address: string, family: number}[]>}} Settings
+ *            certKey?: string, addresses?: Map<string, {address: string, family: number}[]>,
+ *            lastGood?: LastGood}} Settings
+ */
+
+/**
+ * These are the last usable contents of the credential files.
+ * @typedef {{token?: string, ca?: string, pair?: {cert: string, key: string}}} LastGood
+ */
+
+/**
+ * A CacheStore keeps the contents of a cache between runs. Its failures are warnings.
+ * @typedef {object} CacheStore
+ * @property {() => Promise<{revision: number, entries: Entry[]} | undefined>} load
+ * @property {(contents: () => Snapshot) => Promise<void>} save It writes as soon as earlier writes have finished.
+ * @property {(contents: () => Snapshot) => void} saveSoon It combines writes that follow each other closely.
  */
 
 /**
@@ -23,6 +37,9 @@
  * @property {() => void} close
  * @property {(ms: number) => void} [recordRoundTrip]
  * @property {(isUrgent: boolean, signal: AbortSignal) => Promise<Turn>} [turn] It exists if connections are scarce.
+ * @property {() => {end(): void} | undefined} [freeTurn] It exists with `turn`, and never waits.
+ * @property {(request: Request) => boolean} [renew] It exists if credentials come from files. It reads them again,
+ *           and returns whether they differ from those that the request last used.
  */
 
 /**
@@ -41,6 +58,7 @@
  * @property {() => string} randomId It returns 16 to 32 characters of [A-Za-z0-9_-], never from a cache.
  * @property {() => Promise<KeeperChannel>} channel
  * @property {(code: number) => void} [exit]
+ * @property {(path: string, prefix: string, warn: (message: string) => void) => CacheStore} [cacheFile]
  * @property {(settings: Settings, target: string, before: () => void) => () => void} [postOnUnload]
  *           It returns a function that cancels the request.
  */

@@ -1,11 +1,12 @@
 // This module implements the program's side of a session. The keeper sends its keep-alives.
 
-import {GavelError} from './errors.js';
-import {CLOSED, ENDED, JEOPARDY, LEFT, LOST, Lease, SHARES_MEMORY} from './lease.js';
+import {GavelError, LockLost} from './errors.js';
+import {CLOSED, ENDED, JEOPARDY, LEFT, LOST, Lease, REASONS, SHARES_MEMORY} from './lease.js';
+import {LossMonitor} from './loss.js';
 import {ATTEMPT, Request, duration, inPath, withJson} from './members.js';
 import {afterUnref, pause, unlessAborted} from './waiting.js';
 
-/** @import {SessionOptions} from '../index.js' */
+/** @import {NamedSessionOptions, SessionOptions} from '../index.js' */
 /** @import {Context} from './client.js' */
 /** @import {Held, KeeperEvent} from './keeper.js' */
 /** @import {KeeperChannel} from './channel.js' */
@@ -16,16 +17,24 @@ import {afterUnref, pause, unlessAborted} from './waiting.js';
 const CLEANUP_PATIENCE = 2000;
 // A page gets this long to process the messages that accumulated while it was blocked.
 const CATCHING_UP = 100;
+// The keeper follows the session itself like a hold. No lock has this name, and no revision reaches this token.
+const OWN_HOLD = {names: [''], token: Infinity};
 
 /**
- * @param {Context} context @param {SessionOptions} options @param {boolean} isOfOneLock
+ * @param {Context} context @param {NamedSessionOptions} options @param {boolean} isOfOneLock
  * @param {number} patience
  */
 export async function openSession(context, options, isOfOneLock, patience) {
-    const {name, ttl, limits, start} = await prepare(context, options, isOfOneLock, patience);
+    const {name, ttl, lease, limits, start} = await prepare(context, options, isOfOneLock, patience);
     const request = withJson('POST', '/v1/sessions', {
         name, ttl, lock_delay: duration(options.lockDelay ?? 0), ends_with_locks: isOfOneLock});
     const {id} = (await context.sequencer.write(request, limits)).json();
+    // After a long retry, the new session would otherwise count as lost from the start.
+    if (!isOfOneLock && lease.age() >= JEOPARDY) {
+        const sent = lease.now();
+        await context.members.call(new Request('POST', `/v1/sessions/${id}/keepalive`), limits)
+            .then(() => lease.confirm(sent), () => options.signal?.throwIfAborted());
+    }
     return start(id, request.took);
 }
 
@@ -45,10 +54,10 @@ export async function openByAcquire(context, options, patience, acquire) {
 
 /**
  * Starts the lease of a session that is about to be opened. `start` takes its id, and keeps it alive.
- * @param {Context} context @param {SessionOptions} options @param {boolean} isOfOneLock
+ * @param {Context} context @param {NamedSessionOptions} options @param {boolean} isOfOneLock
  * @param {number} patience
  */
-async function prepare(context, {ttl, signal}, isOfOneLock, patience) {
+async function prepare(context, {ttl, signal, name, onLost}, isOfOneLock, patience) {
     const {platform, members} = context;
     const channel = await unlessAborted(platform.channel(), signal);
     const lease = new Lease(ttl ?? channel.ttl, () => [platform.now(), (context.clock ?? platform.clock)()]);
@@ -57,13 +66,18 @@ async function prepare(context, {ttl, signal}, isOfOneLock, patience) {
     /** @param {string} id @param {number} roundTrip */
     const start = (id, roundTrip) => {
         if (lease.ttl < 5000) context.warn(`a TTL of ${lease.ttl} ms may expire during a leader election`);
-        return new Session(context, channel, id, lease, isOfOneLock, roundTrip);
+        return new Session(context, channel, id, lease, isOfOneLock, roundTrip, onLost);
     };
-    return {name: platform.name().slice(-200), ttl: duration(lease.ttl), limits: {patience, limit, signal}, start};
+    name ??= context.sessionName ?? platform.name().slice(-200);
+    return {name, ttl: duration(lease.ttl), lease, limits: {patience, limit, signal}, start};
 }
 
 export class Session {
     isOver = false;
+    // This is the session's own monitor, or that of its only lock. It is set before the program gets the session.
+    loss = /** @type {LossMonitor} */ (/** @type {unknown} */ (undefined));
+    /** @type {LossMonitor | undefined} */
+    #ownLoss;
     #context;
     #cancelBeacon;
     #wasInJeopardy = false;
@@ -81,9 +95,9 @@ export class Session {
 
     /**
      * @param {Context} context @param {KeeperChannel} channel @param {string} id @param {Lease} lease
-     * @param {boolean} isOfOneLock @param {number} roundTrip
+     * @param {boolean} isOfOneLock @param {number} roundTrip @param {NamedSessionOptions['onLost']} onLost
      */
-    constructor(context, channel, id, lease, isOfOneLock, roundTrip) {
+    constructor(context, channel, id, lease, isOfOneLock, roundTrip, onLost) {
         this.#roundTrip = roundTrip;
         this.id = id;
         this.ttl = lease.ttl;
@@ -93,6 +107,12 @@ export class Session {
         const {settings, current} = context.members;
         this.order = channel.connect((event) => this.#onEvent(event));
         this.order({do: 'keep', id, ttl: lease.ttl, cells: lease.cells, skew: this.#skew(), settings, current});
+        // A waiter replaces a session of its own without notice, so that session counts as lost only with its lock.
+        if (!isOfOneLock) {
+            const errorOf = (/** @type {number} */ why) => new LockLost('session-lost', `session ${id}: ${REASONS[why || CLOSED]}`);
+            this.loss = this.#ownLoss = new LossMonitor(context.platform, this, OWN_HOLD, {onLost}, errorOf);
+            this.signal.addEventListener('abort', () => context.warn(this.signal.reason.message));
+        }
         this.#cancelBeacon = context.platform.postOnUnload?.(settings, `/v1/sessions/${id}/end`, () => {
             this.#end(LEFT);
             this.#stop();
@@ -100,10 +120,23 @@ export class Session {
         this.#watchLater();
     }
 
+    get signal() {
+        return this.loss.signal;
+    }
+
+    get lost() {
+        return this.loss.isLost();
+    }
+
+    check() {
+        this.loss.check();
+    }
+
     close() {
         if (!this.#closing) {
             this.#closing = this.#cleanUp(new Request('DELETE', `/v1/sessions/${this.id}`))
                 .then((wasThere) => wasThere !== false).finally(this.#cancelBeacon);
+            this.#ownLoss?.end();
             this.#end(CLOSED);
             this.#stop();
         }
@@ -132,6 +165,7 @@ export class Session {
 
     /** @param {Lock} lock */
     adopt(lock) {
+        this.loss = this.#ownLoss ?? lock.loss;
         for (const name of lock.names) {
             this.#wanted.delete(name);
             this.#released.delete(name);
@@ -197,11 +231,16 @@ export class Session {
             this.#end(ENDED);
         } else if (event.is === 'lost') {
             const lock = this.#locks.get(event.name);
-            if (lock?.token === event.token) lock.lose(event.why);
+            if (lock?.token === event.token) lock.loss.lose(event.why);
+            else if (event.token === OWN_HOLD.token) this.#ownLoss?.lose(event.why);
         } else {
             if (!SHARES_MEMORY) this.lease.confirm(event.sent);
             this.#roundTrip = event.took;
             this.#context.members.recordRoundTrip(event.took);
+            if (event.isCut) {
+                this.#context.warnOnce('a member lists only some of the locks of a session, so a forced release of '
+                    + 'the others may go unnoticed: upgrade the member, or hold at most 1,024 locks in a session');
+            }
             event.held.forEach((held) => this.#reconcile(held));
         }
     }
@@ -217,7 +256,8 @@ export class Session {
     /** @param {number} why */
     #end(why) {
         this.isOver = true;
-        this.#locks.forEach((lock) => lock.lose(why));
+        this.#ownLoss?.lose(why);
+        this.#locks.forEach((lock) => lock.loss.lose(why));
         this.#wanted.forEach((retry) => retry());
     }
 
@@ -225,7 +265,11 @@ export class Session {
         clearTimeout(this.#timer);
         this.#timer = undefined;
         // The keeper must still kill a program that continues to work under a lock of this session.
-        if (![...this.#locks.values()].some((lock) => lock.mayExit())) this.order({do: 'drop'});
+        if ([...this.#locks.values()].some((lock) => lock.loss.mayExit())) {
+            this.order({do: 'forget', name: OWN_HOLD.names[0]});
+        } else {
+            this.order({do: 'drop'});
+        }
     }
 
     // A lock has been released, so the keeper may have nothing left to do.
@@ -251,7 +295,10 @@ export class Session {
         if (this.#context.clock) this.order({do: 'skew', skew: this.#skew()});
         const isInJeopardy = !this.isFresh(), isNew = isInJeopardy && !this.#wasInJeopardy;
         this.#wasInJeopardy = isInJeopardy;
-        if (isInJeopardy) this.#locks.forEach((lock) => lock.judge());
+        if (isInJeopardy) {
+            this.#ownLoss?.judge();
+            this.#locks.forEach((lock) => lock.loss.judge());
+        }
         if (isNew && this.#locks.size > 0) {
             this.#context.warn(`session ${this.id} may expire: keep-alives are not being confirmed`);
         }

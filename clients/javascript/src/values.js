@@ -1,5 +1,7 @@
 // This module encodes and decodes values without changing their bytes.
 
+/** @import {MemberResponse} from './members.js' */
+
 export class Entry {
     /**
      * @param {string} key @param {Uint8Array} value @param {string} contentType @param {number} revision
@@ -25,9 +27,48 @@ export class Entry {
 
 /** Decodes an item of a list, a watch or a transaction. @param {any} item */
 export function entryOf(item) {
-    const text = atob(item.value), value = new Uint8Array(text.length);
-    for (let at = 0; at < text.length; at++) value[at] = text.charCodeAt(at);
-    return new Entry(item.key, value, item.content_type, item.revision, item.version);
+    return new Entry(item.key, fromBase64(item.value), item.content_type, item.revision, item.version);
+}
+
+/** Decodes the response to a read of one key. @param {string} key @param {MemberResponse} response */
+export function entryIn(key, {body, header}) {
+    return new Entry(key, body, header('content-type'), Number(header('etag').replace(/\D/g, '')),
+                     Number(header('gavel-version')));
+}
+
+/** @param {string} base64 */
+export function fromBase64(base64) {
+    const text = atob(base64), bytes = new Uint8Array(text.length);
+    for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at);
+    return bytes;
+}
+
+/**
+ * Revisions can repeat in a restored cluster, so the values are compared, too.
+ * @param {Entry | null | undefined} one @param {Entry | null | undefined} other
+ */
+export function isSameEntry(one, other) {
+    if (!one || !other) return !one && !other;
+    return one.revision === other.revision && one.version === other.version && one.contentType === other.contentType
+        && one.value.length === other.value.length && one.value.every((byte, at) => byte === other.value[at]);
+}
+
+/**
+ * Orders names by their UTF-8 bytes, as the cluster does. `<` would compare UTF-16 units.
+ * @param {string} one @param {string} other
+ */
+export function compareNames(one, other) {
+    let at = 0;
+    while (at < one.length && one[at] === other[at]) at++;
+    return (one.codePointAt(at) ?? -1) - (other.codePointAt(at) ?? -1);
+}
+
+/**
+ * A header carries one byte for each character, so text is sent as its UTF-8 bytes.
+ * @param {string} text
+ */
+export function inHeader(text) {
+    return Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join('');
 }
 
 /**

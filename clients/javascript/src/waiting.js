@@ -52,6 +52,20 @@ export function unlessAborted(promise, signal) {
     });
 }
 
+/**
+ * Runs work with a signal that is aborted after this time.
+ * @template T
+ * @param {number} ms @param {(deadline: AbortSignal) => Promise<T>} work
+ */
+export async function withDeadline(ms, work) {
+    const deadline = new AbortController(), timer = after(ms, () => deadline.abort());
+    try {
+        return await work(deadline.signal);
+    } finally {
+        clearTimeout(timer);
+    }
+}
+
 /** @param {number} ms @param {AbortSignal} [signal] @returns {Promise<void>} */
 export function pause(ms, signal) {
     return new Promise((resolve, reject) => {

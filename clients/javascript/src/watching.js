@@ -1,81 +1,80 @@
-// This module implements lists and watches. They send no request until they are iterated.
+// This module implements watches and the observation of elections. They send no request until they are iterated.
 
-import {GavelError} from './errors.js';
-import {ATTEMPT, LONGEST_WAIT, PATIENCE, Request, duration} from './members.js';
-import {entryOf} from './values.js';
+import {callSafely} from './errors.js';
+import {Feed, isGone, positionAt} from './feed.js';
+import {PATIENCE} from './members.js';
+import {isSameEntry} from './values.js';
+import {withDeadline} from './waiting.js';
 
-/** @import {Change, Reset, Revision, WatchOptions} from '../index.js' */
-/** @import {Members} from './members.js' */
+/** @import {Entry, ObserveOptions, Reset, Revision, WatchOptions} from '../index.js' */
+/** @import {Context} from './client.js' */
+/** @import {FeedOptions} from './feed.js' */
 
-/**
- * @param {Members} members @param {string} prefix @param {number} patience @param {AbortSignal} [signal]
- * @returns {AsyncGenerator<{revision: number, items: any[], next_cursor?: string}>}
- */
-export async function* pages(members, prefix, patience, signal) {
-    const first = `/v1/config?prefix=${encodeURIComponent(prefix)}&values=base64&limit=500`;
-    for (let target = first; ;) {
-        const page = (await members.call(new Request('GET', target), {patience, signal})).json();
-        yield page;
-        if (!page.next_cursor) return;
-        target = `${first}&cursor=${encodeURIComponent(page.next_cursor)}`;
-    }
-}
+// A failover that takes less time is not reported as a loss of contact.
+const OUTAGE = 2000;
 
 /**
- * @param {Members} members @param {string} prefix @param {WatchOptions} options
+ * @param {Context} context @param {string} name @param {WatchOptions} options @param {'prefix' | 'key'} kind
  * @returns {AsyncGenerator<Reset | Revision, void, void>}
  */
-export async function* watch(members, prefix, {since: position, signal}) {
-    /** @param {number} patience @param {string} [since] Without it, the member responds immediately. */
-    async function poll(patience, since) {
-        const wait = since ? LONGEST_WAIT - ATTEMPT : 0;
-        const query = `prefix=${encodeURIComponent(prefix)}&values=base64&wait=${duration(wait)}`;
-        const request = new Request('GET', `/v1/watch?${query}${since ? `&since=${encodeURIComponent(since)}` : ''}`);
-        request.waits = wait > 0;
-        return (await members.call(request, {patience, limit: wait + ATTEMPT, signal})).json();
-    }
-
-    await poll(PATIENCE);  // The time limit keeps a wrong address from looking like an idle watch.
+export async function* watch(context, name, {since: position, signal, onContact}, kind = 'prefix') {
+    const feed = new Feed(context, kind, name, {signal, ...contactReports(context, name, onContact)});
+    // The time limit keeps a wrong address from looking like an idle watch.
+    await withDeadline(PATIENCE, (deadline) => feed.probe(deadline));
     for (let reason = 'start'; ;) {
-        try {
-            if (!position) {
-                const history = historyOf((await poll(Infinity)).position);
-                let isFirst = true;
-                for await (const page of pages(members, prefix, Infinity, signal)) {
-                    if (isFirst) yield {type: 'reset', reason};
-                    isFirst = false;
-                    if (!page.next_cursor) position = `${page.revision}.${history}`;
-                    const changes = page.items.map((item) => ({key: item.key, entry: entryOf(item)}));
-                    yield {type: 'revision', number: page.revision, changes, position};
-                }
-            }
-            const page = await poll(Infinity, position);
-            position = page.position;
-            for (const [number, changes] of byRevision(page.events)) {
+        if (!position) {
+            const {revision, pages, position: end} = await feed.list();
+            yield {type: 'reset', reason};
+            for (let page; (page = pages.shift());) {
                 signal?.throwIfAborted();
-                yield {type: 'revision', number, changes, position: `${number}.${historyOf(page.position)}`};
+                const changes = page.map((entry) => ({key: entry.key, entry}));
+                yield {type: 'revision', number: revision, changes, position: pages.length === 0 ? end : undefined};
+            }
+            position = end;
+        }
+        try {
+            const batch = await feed.poll(position);
+            position = batch.position;
+            for (const [number, changes] of batch.revisions) {
+                signal?.throwIfAborted();
+                yield {type: 'revision', number, changes, position: positionAt(batch.position, number)};
             }
         } catch (error) {
-            if (!(error instanceof GavelError) || error.status !== 410) throw error;
+            if (!isGone(error)) throw error;
             position = undefined;
             reason = error.code;
         }
     }
 }
 
-/** @param {string} position */
-function historyOf(position) {
-    return position.split('.')[1];
+/**
+ * @param {Context} context @param {string} name @param {ObserveOptions} options
+ * @returns {AsyncGenerator<Entry | null, void, void>}
+ */
+export async function* observe(context, name, options) {
+    /** @type {Entry | null | undefined} */
+    let last;
+    for await (const step of watch(context, name, options, 'key')) {
+        if (step.type === 'reset') continue;
+        const leader = step.changes.at(-1)?.entry ?? null;
+        if (last === undefined || !isSameEntry(last, leader)) yield last = leader;
+    }
 }
 
-/** @param {any[]} events */
-function byRevision(events) {
-    /** @type {Map<number, Change[]>} */
-    const revisions = new Map();
-    for (const event of events) {
-        const changes = revisions.get(event.revision) ?? [];
-        changes.push({key: event.key, entry: event.event === 'put' ? entryOf(event) : null});
-        revisions.set(event.revision, changes);
-    }
-    return revisions;
+/** @param {Context} context @param {string} name @param {WatchOptions['onContact']} onContact @returns {FeedOptions} */
+function contactReports({warn}, name, onContact) {
+    let isConnected = true;
+    return {
+        onFailure(error, tried) {
+            if (!isConnected || tried < OUTAGE) return;
+            isConnected = false;
+            warn(`the watch of "${name}" has lost contact with the cluster: ${error.message}`);
+            callSafely(warn, 'onContact', () => onContact?.(false, error));
+        },
+        onSuccess() {
+            if (isConnected) return;
+            isConnected = true;
+            callSafely(warn, 'onContact', () => onContact?.(true, null));
+        },
+    };
 }

@@ -1,7 +1,8 @@
-"""These tests cover what is specific to JavaScript: a process that exits when it is idle, and types."""
+"""These tests cover what is specific to JavaScript: when a process exits, callbacks, types and the fixture."""
 import json
 import os
 import shutil
+import socket
 import subprocess
 import tempfile
 import time
@@ -11,6 +12,7 @@ import pytest
 
 from e2e.clients.driver import Setup
 from e2e.clients.javascript import BLOCK, PACKAGE, one_member
+from support.asking import await_that
 from support.checkout import ROOT
 from support.run import Run
 
@@ -104,10 +106,115 @@ def test_an_invalid_call_is_rejected_before_anything_is_sent(run: Run) -> None:
                            gavel.put('a', [NaN]), gavel.put('a', '', {guard: null}), gavel.lock('a', {}),
                            gavel.acquire('a', {timeout: '5s'}), gavel.acquire('a', {onLost: 'quit'}),
                            gavel.lead('a', '', {shared: true}, () => {}), gavel.put('a', {b: new Map()}),
-                           gavel.put('a', '', {contentType: 'a\\nb'})];
+                           gavel.put('a', '', {contentType: 'a\\nb'}), gavel.put('a', '', {reason: 'a\\nb'}),
+                           gavel.cache('a', {onChange: true}), gavel.history('a', {limit: -1}),
+                           gavel.session({onLost: 'quit'}), gavel.register('a', undefined)];
             for (const {reason} of await Promise.allSettled(calls)) console.log(reason?.name);''')
-        assert ran.stdout.split() == ['TypeError'] * 10, ran
+        assert ran.stdout.split() == ['TypeError'] * 15, ran
         assert not setup.sessions() and not setup.ask('GET', '/v1/config?prefix=')['items']
+
+
+def test_an_undefined_revision_is_unconditional_and_causes_one_warning(run: Run) -> None:
+    with one_member(run) as setup:
+        assert in_node(setup, "await gavel.put('a', 0, {ifRevision: 0}); await gavel.put('a', 1)").stderr == ''
+        ran = in_node(setup, "for (const value of [2, 3]) await gavel.put('a', value, {ifRevision: undefined})")
+        assert ran.stderr.count('?? 0') == 1 and setup.ask('GET', '/v1/config/a') == 3, ran
+
+
+def test_a_cache_outlives_failing_callbacks_and_can_be_closed_by_one(run: Run) -> None:
+    with one_member(run) as setup:
+        ran = in_node(setup, '''
+            const cache = await gavel.cache('', {onState: console.log, onChange([{key}]) {
+                if (key === 'a') throw new Error('thrown');
+                return key === 'b' ? Promise.reject(new Error('rejected')) : cache.close();
+            }});
+            await cache.waitFor(await gavel.put('a', ''));
+            const earlier = cache.snapshot();
+            for (const key of 'bcd') await gavel.put(key, '');
+            await cache.waitFor(cache.revision + 1000).catch((error) => console.log(error.code));
+            for (const view of [earlier, cache.snapshot()]) console.log([...view].map(({key}) => key).join(''));''')
+        assert (ran.returncode, ran.stdout.split()) == (0, ['stopped', 'cancelled', 'a', 'abc']), ran
+        assert 'thrown' in ran.stderr and 'rejected' in ran.stderr
+
+
+def test_a_blocked_loop_sees_its_cache_stale_and_its_session_lost(run: Run) -> None:
+    with one_member(run) as setup:
+        ran = in_node(setup, '''
+            const cache = await gavel.cache('', {onState(state) {
+                console.log(state);
+                if (state === 'ready') cache.close();
+            }});
+            const [kept, ended] = [await gavel.session({ttl: 3000}), await gavel.session({ttl: 3000})];
+            await fetch(`http://${process.env.GAVEL_ENDPOINTS}/v1/sessions/${ended.id}`, {method: 'DELETE'});
+            Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 4600);
+            console.log(cache.state, kept.lost, ended.lost);''')
+        assert ran.stdout.splitlines() == ['stale false true', 'stale', 'ready', 'stopped'], ran
+
+
+def test_caches_stay_ready_when_waiters_use_all_connections_of_a_browser(run: Run) -> None:
+    with one_member(run) as setup:
+        setup.ask('PUT', '/v1/locks/deploy?ttl=1m')
+        ran = in_node(setup, '''
+            const browser = await import('./src/browser/index.js'), fetchPlainly = fetch;
+            let open = 0, most = 0, polls = 0;
+            globalThis.fetch = (url, options) => {
+                const waits = Number(/wait=[1-9]/.test(url));
+                most = Math.max(most, open += waits);
+                polls += url.includes('since=');
+                return fetchPlainly(url, options).finally(() => open -= waits);
+            };
+            const page = new browser.Gavel({endpoints: process.env.GAVEL_ENDPOINTS}), states = [];
+            const caches = await Promise.all([...'abcde'].map(
+                (prefix) => page.cache(prefix, {onState: (state) => states.push(state)})));
+            await Promise.allSettled([...'abcd'].map(() => page.acquire('deploy', {timeout: 6000})));
+            await caches[0].waitFor(await page.put('a', ''), {timeout: 3000});
+            const refusal = await page.cache('a', {file: 'a.json'}).catch((error) => error.name);
+            console.log(JSON.stringify([states, most, polls < 60, refusal]));
+            process.exit();''')
+        assert json.loads(ran.stdout) == [[], 3, True, 'TypeError'], ran
+
+
+def test_the_fixture_starts_an_isolated_member_and_removes_it(run: Run, tmp_path: Path) -> None:
+    def with_fixture(program: str, gaveld: Path) -> subprocess.CompletedProcess[str]:
+        start = 'import {startMember} from "gavel-client/testing";'
+        return subprocess.run(
+            ['node', '--input-type=module', '-e', start + program], cwd=PACKAGE, text=True, timeout=60,
+            capture_output=True, env={**os.environ, 'GAVELD': str(gaveld), 'TMPDIR': str(tmp_path),
+                                      'GAVELD_ALPHA': 'invalid', 'GAVEL_TOKEN_FILE': str(tmp_path / 'none')})
+
+    ran = with_fixture('''
+        const [stopped, forgotten] = await Promise.all([startMember(), startMember()]);
+        await stopped.client().put('a', 'v');
+        const found = await Promise.all([stopped, forgotten].map((member) => member.client().get('a')));
+        await stopped.stop();
+        const {existsSync} = await import('node:fs');
+        console.log(JSON.stringify([found.map(Boolean), existsSync(`/proc/${stopped.pid}`), forgotten.endpoint]));
+        ''', run.programs / 'gaveld')
+    assert ran.returncode == 0, ran
+    found, is_running, endpoint = json.loads(ran.stdout)
+    assert (found, is_running) == ([True, False], False)
+
+    def is_closed() -> bool:
+        with socket.socket() as probe:
+            return probe.connect_ex(('127.0.0.1', int(endpoint.rpartition(':')[2]))) != 0
+
+    await_that('the forgotten member has exited', is_closed, 5)
+    ran = with_fixture('await startMember();', tmp_path / 'missing')
+    assert ran.returncode == 1 and 'GAVELD' in ran.stderr and not list(tmp_path.iterdir()), ran
+
+
+def test_the_reference_is_current_and_needs_a_comment_for_each_name(tmp_path: Path) -> None:
+    def check() -> subprocess.CompletedProcess[str]:
+        return subprocess.run([copy / 'reference', '--check'], text=True, capture_output=True, timeout=60)
+
+    copy = shutil.copytree(PACKAGE, tmp_path / 'clients/javascript')
+    for folder in ('docs', 'tests'):
+        (tmp_path / folder).symlink_to(ROOT / folder)
+    assert (ran := check()).returncode == 0, ran
+    for addition, complaint in (('/** New. */ export type Added = 1;', 'outdated'),
+                                ('export type Added = 1;', 'Added has no doc comment')):
+        (copy / 'testing.d.ts').write_text((PACKAGE / 'testing.d.ts').read_text() + addition)
+        assert (ran := check()).returncode == 1 and complaint in ran.stderr, ran
 
 
 def test_the_declarations_compile_a_typical_program_and_match_the_code() -> None:

@@ -1,6 +1,9 @@
 // This typical TypeScript program is compiled, but never run.
 
 import {Conflict, Gavel, LockLost, type Lock} from 'gavel-client';
+import {startMember} from 'gavel-client/testing';
+import type * as DeclaredFixture from 'gavel-client/testing';
+import type * as Fixture from './client/src/node/testing.js';
 import type * as Declared from 'gavel-client';
 import type * as InBrowser from './client/src/browser/index.js';
 import type * as InNode from './client/src/node/index.js';
@@ -29,6 +32,18 @@ for await (const step of gavel.watch('app/', {signal})) {
     console.log(step.type === 'reset' ? step.reason : step.changes[0].entry?.value.length);
 }
 
+const member = await startMember();
+const cache = await member.client({author: 'ada'}).cache('app/', {
+    file: 'app.json', onChange: (changes, revision) => console.log(changes[0].entry?.text(), revision)});
+await cache.waitFor(await gavel.put('app/a', 1, {reason: 'first'}), {timeout: 5000});
+for (const entry of cache.snapshot()) console.log(entry.key, cache.state === 'stale' && cache.error?.message);
+const registration = await gavel.register('nodes/a', 'host', {onState: (registered) => console.log(!registered)});
+await Promise.all([registration.update('other'), gavel.lead('web/leader', 'me', (term) => term.proclaim('still me'))]);
+for await (const leader of gavel.observe('web/leader', {signal})) console.log(leader?.text(), session.lost);
+console.log((await gavel.inspectLock('deploy')).holders[0].token, (await gavel.history('app/a'))[0].time.getTime());
+
+// @ts-expect-error Only a leader has a value.
+await lock.proclaim('me');
 // @ts-expect-error A time is a number.
 await gavel.acquire('deploy', {ttl: '15s'});
 // @ts-expect-error A key may be missing.
@@ -40,6 +55,8 @@ await gavel.lead('web/leader', 'me', {shared: true}, () => {});
 type Same<A, B> = [A] extends [B] ? [B] extends [A] ? true : false : false;
 declare const inNode: typeof InNode, inBrowser: typeof InBrowser;
 export const fitting: (typeof Declared)[] = [inNode, inBrowser];
+declare const fixture: typeof Fixture;
+export const fittingFixture: typeof DeclaredFixture = fixture;
 export const whole: [
     Same<keyof typeof Declared, keyof typeof InNode>, Same<keyof typeof Declared, keyof typeof InBrowser>,
     Same<keyof Declared.Gavel, keyof InNode.Gavel>,

@@ -1,7 +1,7 @@
 // This module provides a browser's clocks and connections.
 
 import {MemberResponse} from '../members.js';
-import {recordRoundTrip, turn} from './turns.js';
+import {freeTurn, recordRoundTrip, turn} from './turns.js';
 
 /** @import {Basics, Settings, Transport} from '../platform.js' */
 
@@ -16,12 +16,12 @@ export function authorization({token}) {
 /** @param {Settings} settings @returns {Transport} */
 function transport(settings) {
     return {
-        async exchange({url}, {method, target, body, headers, waits}, signal, onProgress) {
+        async exchange({url}, {method, target, body, headers, waits, isPoll}, signal, onProgress) {
             const began = performance.now();
             const response = await fetch(url + target, {
                 method, body: /** @type {BodyInit | undefined} */ (body), signal, cache: 'no-store',
                 redirect: 'error', headers: {...headers, ...authorization(settings)}});
-            if (!waits) recordRoundTrip(performance.now() - began);
+            if (!waits && !isPoll) recordRoundTrip(performance.now() - began);
             const pieces = [], reader = response.body?.getReader();
             while (reader) {
                 onProgress();
@@ -39,6 +39,7 @@ function transport(settings) {
         },
         close() {},
         turn,
+        freeTurn,
         recordRoundTrip,
     };
 }

@@ -1,5 +1,5 @@
-// Browsers allow six connections to a host, and keep-alives need one of them, so long-running requests take turns. A
-// request may be aborted at any time: a waiter keeps its place in the queue, and a watch its position.
+// Browsers allow six connections to a host, and keep-alives need one of them, so long-running requests take turns. An
+// acquire may be aborted at any time, because it keeps its place in the queue.
 
 import {after, onAbort} from '../waiting.js';
 
@@ -38,6 +38,16 @@ export function turn(isUrgent, signal) {
         });
         advance();
     });
+}
+
+// A poll of a watch must complete to prove contact, so it neither queues nor is aborted. It ends soon by itself.
+export function freeTurn() {
+    if (running >= AT_ONCE) return undefined;
+    running++;
+    return {end() {
+        running--;
+        advance();
+    }};
 }
 
 /** @returns {Turn} */

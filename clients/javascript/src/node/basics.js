@@ -1,18 +1,19 @@
 // This module provides Node's clocks and connections.
 
 import dns from 'node:dns';
-import {existsSync, readFileSync} from 'node:fs';
 import http from 'node:http';
 import https from 'node:https';
 import {isIP} from 'node:net';
 import {uptime} from 'node:os';
 import tls from 'node:tls';
 
-import {isToken} from '../endpoints.js';
-import {GavelError} from '../errors.js';
+import {Silence, TlsFailure} from '../errors.js';
 import {MemberResponse, LONGEST_WAIT} from '../members.js';
 import {afterUnref, onAbort} from '../waiting.js';
+import {Credentials} from './credentials.js';
+import {killDescendants} from './descendants.js';
 
+/** @import {Request} from '../members.js' */
 /** @import {Basics, Settings, Transport} from '../platform.js' */
 
 const CONNECTING = 2000;
@@ -22,8 +23,11 @@ export const basics = {
     now: () => Number(process.hrtime.bigint()) / 1e6,
     clock: () => uptime() * 1000,
     transport,
-    // process.exit() in a worker would end only the worker.
-    kill: () => process.kill(process.pid, 'SIGKILL'),
+    kill() {
+        killDescendants();
+        // process.exit() in a worker would end only the worker.
+        process.kill(process.pid, 'SIGKILL');
+    },
 };
 
 /** @param {Settings} settings @returns {Transport} */
@@ -31,50 +35,86 @@ function transport(settings) {
     // The idle connections of an agent do not keep Node running.
     const pool = {keepAlive: true, maxFreeSockets: 8, timeout: LONGEST_WAIT};
     const lookup = lookupBy(settings);
+    const credentials = new Credentials(settings);
+    /** @type {WeakMap<object, string>} Each TLS connection maps to the contents of the files that it was made with. */
+    const filesOf = new WeakMap();
     const plain = new http.Agent(pool);
     const secure = Object.assign(new https.Agent(pool), {
         // The files are read for each connection, so they can be rotated while a lock is held.
-        createConnection: (/** @type {object} */ options) => tls.connect({...options, ...certificates(settings)}),
-    });
-    return {
-        exchange: ({scheme, host, port}, {method, target, body, headers}, signal, onProgress) =>
-            new Promise((resolve, reject) => {
-                signal.throwIfAborted();
-                const request = (scheme === 'https' ? https : http).request({
-                    ...(scheme === 'unix' ? {socketPath: host} : {host, port, lookup}),
-                    agent: scheme === 'https' ? secure : plain, method, path: target,
-                    headers: {...headers, ...authorization(settings)}});
-                const fail = (/** @type {unknown} */ error) => {
-                    reject(error);
-                    request.destroy();
-                };
-                request.on('error', fail).on('close', onAbort(signal, () => fail(signal.reason)));
-                request.on('socket', (socket) => {
-                    if (!socket.connecting) return;
-                    const timer = afterUnref(CONNECTING,
-                                             () => socket.connecting && fail(new Error('connection timed out')));
-                    request.on('close', () => clearTimeout(timer));
-                });
-                request.on('response', (response) => {
-                    /** @type {Buffer[]} */
-                    const pieces = [];
-                    const header = (/** @type {string} */ name) => String(response.headers[name] ?? '');
-                    response.on('error', fail).on('data', (piece) => {
-                        pieces.push(piece);
-                        onProgress();
-                    }).on('end', () => {
-                        resolve(new MemberResponse(response.statusCode ?? 0, header,
-                                                   new Uint8Array(Buffer.concat(pieces))));
-                    });
-                });
-                request.end(body);
-            }),
-        close() {
-            for (const agent of [plain, secure]) {
-                for (const socket of Object.values(agent.freeSockets).flat()) socket?.destroy();
-            }
+        createConnection(/** @type {object} */ options) {
+            const files = credentials.tls(), socket = tls.connect({...options, ...files});
+            filesOf.set(socket, JSON.stringify(files));
+            return socket;
         },
+    });
+
+    function close() {
+        for (const agent of [plain, secure]) {
+            for (const socket of Object.values(agent.freeSockets).flat()) socket?.destroy();
+        }
+    }
+
+    /** @param {Request} request */
+    function renew(request) {
+        const {token, files} = request.credentials;
+        const hasNewFiles = files !== undefined && files !== JSON.stringify(credentials.tls());
+        if (hasNewFiles) close();
+        return hasNewFiles || token !== credentials.token();
+    }
+
+    return {
+        async exchange({scheme, host, port}, request, signal, onProgress) {
+            signal.throwIfAborted();
+            const token = credentials.token();
+            const outgoing = (scheme === 'https' ? https : http).request({
+                ...(scheme === 'unix' ? {socketPath: host} : {host, port, lookup}),
+                agent: scheme === 'https' ? secure : plain, method: request.method, path: request.target,
+                headers: {...request.headers, ...(token && {Authorization: `Bearer ${token}`})}});
+            outgoing.on('socket', (socket) => request.credentials = {token, files: filesOf.get(socket)});
+            return complete(outgoing, request.body, signal, onProgress);
+        },
+        close,
+        renew: settings.tokenFile || settings.ca || settings.cert ? renew : undefined,
     };
+}
+
+/**
+ * Sends the body and reads the response.
+ * @param {http.ClientRequest} request @param {Uint8Array | undefined} body @param {AbortSignal} signal
+ * @param {() => void} onProgress @returns {Promise<MemberResponse>}
+ */
+function complete(request, body, signal, onProgress) {
+    return new Promise((resolve, reject) => {
+        const fail = (/** @type {Error} */ error) => {
+            reject(classify(error, request.socket));
+            request.destroy();
+        };
+        request.on('error', fail).on('close', onAbort(signal, () => fail(signal.reason)));
+        request.on('socket', (socket) => {
+            if (!socket.connecting) return;
+            const timer = afterUnref(CONNECTING, () => socket.connecting && fail(new Silence('connection timed out')));
+            request.on('close', () => clearTimeout(timer));
+        });
+        request.on('response', (response) => {
+            /** @type {Buffer[]} */
+            const pieces = [];
+            const header = (/** @type {string} */ name) => String(response.headers[name] ?? '');
+            onProgress();
+            response.on('error', fail).on('data', (piece) => {
+                pieces.push(piece);
+                onProgress();
+            }).on('end', () => {
+                resolve(new MemberResponse(response.statusCode ?? 0, header, new Uint8Array(Buffer.concat(pieces))));
+            });
+        });
+        request.end(body);
+    });
+}
+
+/** @param {NodeJS.ErrnoException} error @param {unknown} socket */
+function classify(error, socket) {
+    const isTls = socket instanceof tls.TLSSocket && (socket.authorizationError || /^(ERR_SSL_|EPROTO)/.test(error.code ?? ''));
+    return isTls ? new TlsFailure(error, !socket.authorized) : error;
 }
 
 /**
@@ -100,33 +140,4 @@ function lookupBy(settings) {
             else answer(all);
         });
     };
-}
-
-/** @param {Settings} settings */
-function certificates({ca, cert, certKey}) {
-    const beside = cert?.replace(/(\.[^./\\]*)?$/, '.key');
-    const key = cert && (certKey ?? (beside && existsSync(beside) ? beside : cert));
-    const [trusted, own, ownKey] = [ca, cert, key].map((path) => path ? read(path) : undefined);
-    return {ca: trusted, cert: own, key: ownKey};
-}
-
-/** @param {Settings} settings */
-function authorization({token, tokenFile}) {
-    if (tokenFile) {
-        const saved = read(tokenFile);
-        // Editors and shells on Windows write a byte order mark, and some write UTF-16.
-        if (saved[0] === 0xfe && saved.length % 2 === 0) saved.swap16();
-        token = saved.toString(saved[0] === 0xff ? 'utf16le' : 'utf8').trim();
-        if (!isToken(token)) throw new GavelError('bad-file', `${tokenFile} must contain only an access token, on one line`);
-    }
-    return token ? {Authorization: `Bearer ${token}`} : {};
-}
-
-/** @param {string} path */
-function read(path) {
-    try {
-        return readFileSync(path);
-    } catch (error) {
-        throw new GavelError('bad-file', `${path}: ${error}`);
-    }
 }

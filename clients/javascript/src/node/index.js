@@ -10,6 +10,8 @@ import {Client} from '../client.js';
 import {parseEndpoints} from '../endpoints.js';
 import {KeeperChannel} from '../channel.js';
 import {basics} from './basics.js';
+import {CacheFile} from './cache_file.js';
+import {killDescendants} from './descendants.js';
 
 export {Conflict, GavelError, LockLost, LockTimeout, Unavailable} from '../errors.js';
 
@@ -57,9 +59,9 @@ function startWorker() {
     });
 }
 
-/** @param {ClientOptions} options */
-function settings({endpoints, token, tokenFile, ca, cert, certKey}) {
-    const environment = (/** @type {string} */ name) => process.env[name] || undefined;
+/** @param {ClientOptions} options @param {NodeJS.ProcessEnv} variables */
+function settings({endpoints, token, tokenFile, ca, cert, certKey}, variables) {
+    const environment = (/** @type {string} */ name) => variables[name] || undefined;
     tokenFile ||= token ? undefined : environment('GAVEL_TOKEN_FILE');
     certKey ||= cert ? undefined : environment('GAVEL_CERT_KEY');
     cert ||= environment('GAVEL_CERT');
@@ -76,19 +78,25 @@ function settings({endpoints, token, tokenFile, ca, cert, certKey}) {
             token, tokenFile, ca, cert, certKey};
 }
 
-/** @type {Platform} */
+/** @param {number} code */
+function exit(code) {
+    killDescendants();
+    process.exit(code);
+}
+
+/** @type {Omit<Platform, 'settings'>} */
 const platform = {
     ...basics,
-    settings,
     name: () => `${hostname()}:${process.pid}`,
     randomId,
     channel: () => started ??= startWorker(),
-    exit: isMainThread ? (code) => process.exit(code) : undefined,
+    exit: isMainThread ? exit : undefined,
+    cacheFile: (path, prefix, warn) => new CacheFile(absolute(path), prefix, warn),
 };
 
 export class Gavel extends Client {
-    /** @param {ClientOptions} options */
-    constructor(options = {}) {
-        super(platform, options);
+    /** @param {ClientOptions} options @param {NodeJS.ProcessEnv} variables Only the test fixture passes these. */
+    constructor(options = {}, variables = process.env) {
+        super({...platform, settings: (given) => settings(given, variables)}, options);
     }
 }

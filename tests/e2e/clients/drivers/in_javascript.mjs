@@ -1,5 +1,8 @@
 // This is the driver of the JavaScript client. ../driver.py describes the protocol.
 
+import {spawn} from 'node:child_process';
+import {createHash} from 'node:crypto';
+import {once} from 'node:events';
 import {writeSync} from 'node:fs';
 import {createInterface} from 'node:readline';
 import {setTimeout as pause} from 'node:timers/promises';
@@ -7,7 +10,7 @@ import {setTimeout as pause} from 'node:timers/promises';
 import {Conflict, Gavel, GavelError, LockLost, LockTimeout, Unavailable}
     from '../../../../clients/javascript/src/node/index.js';
 
-/** @import {Entry, Lock, Session} from '../../../../clients/javascript/index.js' */
+/** @import {Cache, Change, Entry, Leadership, Lock, Registration, Session} from '../../../../clients/javascript/index.js' */
 /** @typedef {Record<string, any>} Order */
 
 class Own extends Error {}
@@ -17,7 +20,22 @@ const ERRORS = new Map(/** @type {[Function, string][]} */ ([
     [LockLost, 'lost'], [LockTimeout, 'timeout'], [Cancelled, 'cancelled'], [Conflict, 'conflict'],
     [Unavailable, 'unavailable'], [Own, 'own']]));
 let slept = 0;
-const client = new Gavel({clock: () => performance.now() + slept, warn: () => {}});
+/** @type {Gavel} */
+let client;
+/** @type {unknown} Every order gets this error if the client could not be constructed. */
+let unusable;
+try {
+    client = new Gavel({clock: () => performance.now() + slept, author: process.env.GAVEL_TEST_AUTHOR,
+                        sessionName: process.env.GAVEL_TEST_SESSION_NAME});
+} catch (error) {
+    unusable = error;
+}
+/** @type {Map<string, Cache>} */
+const caches = new Map();
+/** @type {Map<string, Registration>} */
+const registrations = new Map();
+/** @type {Map<string, Leadership>} */
+const terms = new Map();
 /** @type {Map<string, Session>} */
 const sessions = new Map();
 /** @type {Map<string, (what: string) => void>} */
@@ -33,7 +51,8 @@ function tell(order, event, more = {}) {
 
 /** @param {any} error */
 function described(error) {
-    return {error: ERRORS.get(error.constructor) ?? error.code ?? error.stack, message: error.message};
+    const code = error.code ?? error.name;
+    return {error: ERRORS.get(error.constructor) ?? code, code, message: error.message || code};
 }
 
 const ms = (/** @type {number | undefined} */ seconds) => seconds === undefined ? undefined : seconds * 1000;
@@ -43,6 +62,28 @@ const bytes = (/** @type {string} */ text) => Buffer.from(text, 'base64');
 function shown(entry) {
     return entry ? {key: entry.key, value: Buffer.from(entry.value).toString('base64'),
                     content_type: entry.contentType, revision: entry.revision} : undefined;
+}
+
+/** @param {readonly Change[]} changes */
+function shownChanges(changes) {
+    return changes.map(({key, entry}) => ({key, value: shown(entry)?.value}));
+}
+
+/** Returns the options that all writes have. @param {Order} order */
+function ofWrite({author, reason, if_revision: ifRevision}) {
+    return {author, reason, ...(ifRevision !== undefined && {ifRevision})};
+}
+
+/** @template T @param {Map<string, T>} all @param {string} id */
+function named(all, id) {
+    const found = all.get(id);
+    if (!found) throw new Error(`no order has the id ${id}`);
+    return found;
+}
+
+/** @param {AbortSignal} signal */
+async function cancellation(signal) {
+    if (!signal.aborted) await once(signal, 'abort');
 }
 
 /** @param {Order} order @param {Lock} lock @returns {Promise<void>} */
@@ -68,7 +109,12 @@ const lasting = {
         const options = {signal, ttl: ms(order.ttl), timeout: ms(order.timeout), onLost: order.on_lost,
                          holdAtMost: ms(order.hold_at_most), lockDelay: ms(order.lock_delay)};
         const block = (/** @type {Lock} */ lock) => withinBlock(order, lock);
-        if ('lead' in order) return client.lead(order.names[0], order.lead, options, block);
+        if ('lead' in order) {
+            return client.lead(order.names[0], order.lead, options, (term) => {
+                terms.set(order.id, term);
+                return block(term);
+            });
+        }
         const sharing = {shared: order.shared, limit: order.limit, session: sessions.get(order.session)};
         return client.lock(order.names, {...options, ...sharing}, block);
     },
@@ -87,22 +133,42 @@ const lasting = {
         }
     },
     async watch(order, signal) {
-        for await (const step of client.watch(order.prefix, {since: order.since, signal})) {
+        const onContact = (/** @type {boolean} */ connected) => tell(order, 'contact', {connected});
+        for await (const step of client.watch(order.prefix, {since: order.since, signal, onContact})) {
             if (step.type === 'reset') {
                 tell(order, 'reset', {reason: step.reason});
             } else {
-                const changes = step.changes.map(({key, entry}) => ({key, value: shown(entry)?.value}));
-                tell(order, 'revision', {number: step.number, position: step.position, changes});
+                tell(order, 'revision', {number: step.number, position: step.position, changes: shownChanges(step.changes)});
             }
         }
+    },
+    async cache(order, signal) {
+        const cache = await client.cache(order.prefix, {
+            signal, file: order.file, timeout: ms(order.timeout), onState: (state) => tell(order, 'state', {state}),
+            onChange: order.quiet ? undefined
+                : (changes, revision) => tell(order, 'change', {revision, changes: shownChanges(changes)})});
+        caches.set(order.id, cache);
+        tell(order, 'opened', {state: cache.state, revision: cache.revision});
+        await cancellation(signal);
+        await cache.close();
+    },
+    async register(order, signal) {
+        const registration = await client.register(order.key, bytes(order.value), {
+            signal, ttl: ms(order.ttl), onState: (registered) => tell(order, 'registered', {registered})});
+        registrations.set(order.id, registration);
+        await cancellation(signal);
+        await registration.close();
+    },
+    async observe(order, signal) {
+        for await (const entry of client.observe(order.name, {signal})) tell(order, 'leader', {entry: shown(entry)});
     },
 };
 
 /** @type {Record<string, (order: Order) => Promise<object | void>>} */
 const brief = {
-    async session({id, ttl}) {
-        const session = await client.session({ttl: ms(ttl)});
-        sessions.set(id, session);
+    async session(order) {
+        const session = await client.session({ttl: ms(order.ttl), name: order.name, onLost: () => tell(order, 'lost')});
+        sessions.set(order.id, session);
         return {session: session.id};
     },
     async sleep({seconds}) {
@@ -113,22 +179,47 @@ const brief = {
     },
     get: async ({key}) => ({entry: shown(await client.get(key))}),
     put: async (order) => ({revision: await client.put(order.key, bytes(order.value), {
-        ifRevision: order.if_revision, contentType: order.content_type, session: sessions.get(order.session)})}),
-    delete: async (order) => ({existed: await client.delete(order.key, {ifRevision: order.if_revision})}),
+        ...ofWrite(order), contentType: order.content_type, session: sessions.get(order.session)})}),
+    delete: async (order) => ({existed: await client.delete(order.key, ofWrite(order))}),
     async entries({prefix}) {
         const entries = [];
         for await (const entry of client.entries(prefix)) entries.push(shown(entry));
         return {entries};
     },
-    async swap({key, old, new: value}) {
+    async swap({key, old, new: value, author, reason}) {
         const get = {get: {key}}, put = {put: {key, value: bytes(value)}};
-        const {succeeded, got} = await client.transact([{key, value: bytes(old)}], [put, get], [get]);
+        const {succeeded, got} = await client.transact([{key, value: bytes(old)}], [put, get], [get], {author, reason});
         return {succeeded, entry: shown(got.get(key)) ?? null};
     },
+    async read(order) {
+        const cache = named(caches, order.cache), at = Date.now() / 1000, {state, error} = cache, snapshot = cache.snapshot();
+        const head = {state, error_code: Object(error).code, revision: snapshot.revision, at};
+        if (!order.digest) return {...head, entries: Array.from(snapshot, shown)};
+        const lines = Array.from(snapshot, (entry) => `${entry.key} ${entry.revision} ${shown(entry)?.value}\n`);
+        return {...head, count: snapshot.size, digest: createHash('sha256').update(lines.join('')).digest('hex')};
+    },
+    await: async (order) => named(caches, order.cache).waitFor(order.revision, {timeout: ms(order.timeout)}),
+    update: async (order) => named(registrations, order.registration).update(bytes(order.value)),
+    async proclaim(order) {
+        await named(terms, order.hold).proclaim(order.value);
+    },
+    leader: async ({name}) => ({entry: shown(await client.leader(name))}),
+    async inspect(order) {
+        const {holders, waiters, holderCount, queueLength} = await client.inspectLock(order.name);
+        return {holders: holders.map(({session, sessionName: name, token, mode}) => ({session, name, token, mode})),
+                waiters: waiters.map(({session, sessionName: name, mode}) => ({session, name, mode})),
+                holder_count: holderCount, queue_length: queueLength};
+    },
+    async history({key, limit}) {
+        return {changes: (await client.history(key, {limit})).map(({revision, value, author, reason}) =>
+            ({revision, value: value ? Buffer.from(value).toString('base64') : undefined, author, reason}))};
+    },
+    spawn: async ({argv}) => ({pid: spawn(argv[0], argv.slice(1), {stdio: 'ignore'}).pid}),
 };
 
 /** @param {Order} order */
 async function carryOut(order) {
+    if (unusable) return tell(order, order.do in brief ? 'done' : 'ended', described(unusable));
     if (order.do in brief) return tell(order, 'done', await brief[order.do](order).catch(described) ?? {});
     const cancel = new AbortController();
     cancels.set(order.id, cancel);

@@ -1,0 +1,235 @@
+// This module implements the cache of a prefix. index.d.ts describes its guarantees.
+
+import {GavelError, Unavailable, callSafely} from './errors.js';
+import {Feed, isGone, revisionOf} from './feed.js';
+import {PATIENCE} from './members.js';
+import {validateOptions} from './options.js';
+import {Snapshot} from './snapshot.js';
+import {compareNames, isSameEntry} from './values.js';
+import {after, afterUnref, onAbort, pause, unlessAborted, withDeadline} from './waiting.js';
+
+/** @import {CacheOptions, CacheState, Change, Entry, WaitOptions} from '../index.js' */
+/** @import {Context} from './client.js' */
+/** @import {Batch, Listing} from './feed.js' */
+/** @import {Stamp} from './lease.js' */
+/** @import {Timer} from './waiting.js' */
+
+// The cache is ready for this long after the last time at which it was certainly current.
+const FRESH_TIME = 4500;
+// A cache with a valid file waits this long for the cluster.
+const PATIENCE_WITH_FILE = 2000;
+
+export class Cache {
+    #prefix;
+    #warn;
+    #options;
+    #feed;
+    #file;
+    #closed = new AbortController();
+    /** @type {Map<string, Entry>} */
+    #entries = new Map();
+    #isShared = false;  // A snapshot refers to the entries, so they are copied before the next change.
+    #revision = 0;
+    /** @type {string | undefined} Without a position, the cache needs a new listing. */
+    #position;
+    /** @type {Stamp} */
+    #currentAt = [-Infinity, -Infinity];
+    /** @type {Error | null} */
+    #error = null;
+    /** @type {CacheState | undefined} This is undefined until the cache is open. */
+    #announced;
+    /** @type {Set<() => void>} */
+    #waiters = new Set();
+    /** @type {Timer | undefined} */
+    #timer;
+    /** @type {Promise<void> | undefined} */
+    #saving;
+
+    /** @param {Context} context @param {string} prefix @param {CacheOptions} options */
+    static async open(context, prefix, options) {
+        const cache = new Cache(context, prefix, options);
+        const forget = onAbort(options.signal, () => cache.#closed.abort(options.signal?.reason));
+        await cache.#loadFirst(options.timeout ?? PATIENCE).finally(forget);
+        cache.#closed.signal.throwIfAborted();
+        cache.#announce();
+        void cache.#follow();
+        return cache;
+    }
+
+    /** @param {Context} context @param {string} prefix @param {CacheOptions} options */
+    constructor(context, prefix, options) {
+        const {platform, warn} = context;
+        if (typeof prefix !== 'string') throw new TypeError('the prefix must be a string');
+        if (options.file !== undefined && !platform.cacheFile) throw new TypeError('file is not supported in a browser');
+        this.#prefix = prefix;
+        this.#warn = warn;
+        this.#options = options;
+        this.#file = options.file === undefined ? undefined : platform.cacheFile?.(options.file, prefix, warn);
+        this.#feed = new Feed(context, 'prefix', prefix, {
+            signal: this.#closed.signal, isForCache: true, onFailure: (error) => this.#error = error});
+    }
+
+    get revision() {
+        return this.#revision;
+    }
+
+    /** @returns {CacheState} */
+    get state() {
+        return this.#closed.signal.aborted ? 'stopped' : this.#timeUntilStale() > 0 ? 'ready' : 'stale';
+    }
+
+    get error() {
+        return this.state === 'stale' ? this.#error : null;
+    }
+
+    /** @param {string} key */
+    get(key) {
+        return this.#entries.get(key) ?? null;
+    }
+
+    snapshot() {
+        this.#isShared = true;
+        return new Snapshot(this.#revision, this.#entries);
+    }
+
+    /** @param {number} revision @param {WaitOptions} options @returns {Promise<void>} */
+    async waitFor(revision, options = {}) {
+        validateOptions(options, ['signal', 'timeout']);
+        if (!Number.isInteger(revision)) throw new TypeError('the revision must be a whole number');
+        let timer, wake = () => {};
+        try {
+            await unlessAborted(new Promise((resolve, reject) => {
+                const behind = () => `the cache of "${this.#prefix}" is at revision ${this.#revision}, before ${revision}`;
+                timer = after(options.timeout ?? Infinity, () => reject(new Unavailable('timed-out', behind())));
+                wake = () => {
+                    if (this.#revision >= revision) resolve(undefined);
+                    else if (this.#closed.signal.aborted) reject(new GavelError('cancelled', `${behind()}, and is closed`));
+                };
+                this.#waiters.add(wake);
+                wake();
+            }), options.signal);
+        } finally {
+            clearTimeout(timer);
+            this.#waiters.delete(wake);
+        }
+    }
+
+    async close() {
+        if (!this.#closed.signal.aborted) {
+            this.#closed.abort();
+            this.#saving = this.#file?.save(() => this.snapshot());
+            this.#waiters.forEach((wake) => wake());
+            this.#announce();
+        }
+        await this.#saving;
+    }
+
+    /** @param {number} timeout */
+    async #loadFirst(timeout) {
+        const saved = await this.#file?.load();
+        try {
+            const patience = saved ? Math.min(timeout, PATIENCE_WITH_FILE) : timeout;
+            this.#load(await withDeadline(patience, (deadline) => this.#feed.list(deadline)));
+            await this.#file?.save(() => this.snapshot());
+        } catch (error) {
+            if (!saved || !(error instanceof GavelError) || this.#closed.signal.aborted) throw error;
+            this.#error = error;
+            this.#replace(saved.revision, saved.entries);
+        }
+    }
+
+    async #follow() {
+        const {signal} = this.#closed;
+        for (let rest = 50; !signal.aborted;) {
+            try {
+                if (this.#position) this.#apply(await this.#feed.poll(this.#position));
+                else this.#load(await this.#feed.list());
+                rest = 50;
+            } catch (error) {
+                if (isGone(error)) this.#position = undefined;
+                this.#error = /** @type {Error} */ (error);
+                await pause(rest, signal).catch(() => {});
+                rest = Math.min(2 * rest, 1000);
+            }
+        }
+    }
+
+    /** @param {Listing} listing */
+    #load({revision, position, pages, currentAt}) {
+        this.#closed.signal.throwIfAborted();
+        const before = this.#entries;
+        this.#replace(revision, pages.flat());
+        this.#position = position;
+        if (this.#announced) this.#publish(difference(before, this.#entries), revision);
+        this.#confirm(currentAt);
+    }
+
+    /** @param {Batch} batch */
+    #apply({revisions, position, currentAt}) {
+        for (const [revision, changes] of revisions) {
+            this.#closed.signal.throwIfAborted();
+            if (this.#isShared) this.#entries = new Map(this.#entries);
+            this.#isShared = false;
+            for (const {key, entry} of changes) {
+                if (entry) this.#entries.set(key, Object.freeze(entry));
+                else this.#entries.delete(key);
+            }
+            this.#publish(changes, revision);
+        }
+        this.#closed.signal.throwIfAborted();
+        // A member that lags behind must not move the cache back.
+        if (revisionOf(position) >= this.#revision) {
+            this.#position = position;
+            this.#publish([], revisionOf(position));
+        }
+        if (currentAt) this.#confirm(currentAt);
+    }
+
+    /** @param {number} revision @param {Entry[]} entries */
+    #replace(revision, entries) {
+        this.#entries = new Map(entries.map((entry) => [entry.key, Object.freeze(entry)]));
+        this.#revision = revision;
+    }
+
+    /** @param {Change[]} changes They have been applied. @param {number} revision */
+    #publish(changes, revision) {
+        this.#revision = revision;
+        this.#waiters.forEach((wake) => wake());
+        if (changes.length === 0) return;
+        this.#file?.saveSoon(() => this.snapshot());
+        callSafely(this.#warn, 'onChange', () => this.#options.onChange?.(changes, revision));
+    }
+
+    /** @param {Stamp} currentAt */
+    #confirm(currentAt) {
+        // The timer has missed a stale period if the event loop was blocked.
+        if (this.#announced) this.#announce();
+        this.#currentAt = currentAt;
+        this.#error = null;
+        if (this.#announced) this.#announce();
+    }
+
+    // Reports a change of the state, and schedules the next check. Timers stop while the machine is suspended.
+    #announce() {
+        const {state} = this, before = this.#announced;
+        clearTimeout(this.#timer);
+        if (state === 'ready') this.#timer = afterUnref(Math.min(this.#timeUntilStale(), 1000), () => this.#announce());
+        if (state === before) return;
+        this.#announced = state;
+        if (state === 'stale') {
+            const why = this.#error?.message ?? 'no member has confirmed it recently';
+            this.#warn(`the cache of "${this.#prefix}" is stale at revision ${this.#revision}: ${why}`);
+        }
+        if (before) callSafely(this.#warn, 'onState', () => this.#options.onState?.(state));
+    }
+
+    #timeUntilStale() {
+        return FRESH_TIME - Math.max(...this.#feed.now().map((time, at) => time - this.#currentAt[at]));
+    }
+}
+
+/** @param {Map<string, Entry>} before @param {Map<string, Entry>} now @returns {Change[]} */
+function difference(before, now) {
+    return [...new Set([...before.keys(), ...now.keys()])].filter((key) => !isSameEntry(before.get(key), now.get(key)))
+        .sort(compareNames).map((key) => ({key, entry: now.get(key) ?? null}));
+}

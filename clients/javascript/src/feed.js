@@ -1,0 +1,229 @@
+// A Feed fetches the snapshots and the changes of a prefix or a key, for a watch or a cache. It retries through outages,
+// and leaves a member that has gone silent.
+
+import {GavelError, Silence, Unavailable, codeOf, moreInformative} from './errors.js';
+import {Request, duration, inPath} from './members.js';
+import {pages} from './reading.js';
+import {entryIn, entryOf} from './values.js';
+import {pause, unlessAborted} from './waiting.js';
+
+/** @import {Change, Entry} from '../index.js' */
+/** @import {Context} from './client.js' */
+/** @import {Stamp} from './lease.js' */
+/** @import {MemberResponse} from './members.js' */
+
+/**
+ * A listing or a batch with `currentAt` covers every write that was completed before that time.
+ * @typedef {{revision: number, position: string, pages: Entry[][], currentAt: Stamp}} Listing
+ * @typedef {{position: string, revisions: Map<number, Change[]>, currentAt?: Stamp}} Batch
+ */
+
+/**
+ * @typedef {object} FeedOptions
+ * @property {AbortSignal} [signal]
+ * @property {boolean} [isForCache] The feed rejects partial responses, and sets `currentAt` with older members, too.
+ * @property {(error: GavelError, tried: number) => void} [onFailure] `tried` is the time since the first attempt began.
+ * @property {() => void} [onSuccess]
+ */
+
+const POLL_WAIT = 1500;
+// After a longer gap between polls, the next one does not wait, so that it proves contact at once.
+const LONGEST_GAP = 2000;
+// A member may send nothing for this long beyond the wait. The limit grows on a slow link.
+const LEAST_SILENCE = 2000, MOST_SILENCE = 10_000;
+// A browser that has no connection for waiting polls this often.
+const SHORT_POLL_PAUSE = 1000;
+// The feed remembers for this long that a member has no linearizable polls.
+const OLD_MEMBER_TIME = 60_000;
+
+/** @param {string} position */
+export function revisionOf(position) {
+    return Number(position.split('.')[0]);
+}
+
+/** Returns the position of another revision in the same cluster history. @param {string} position @param {number} revision */
+export function positionAt(position, revision) {
+    return `${revision}.${position.split('.')[1]}`;
+}
+
+export class Feed {
+    #context;
+    #kind;
+    #name;
+    #options;
+    #silence = LEAST_SILENCE;
+    #polledAt = -Infinity;
+    #oldMemberUntil = -Infinity;
+    /** @type {Stamp} This is when the latest attempt was sent. */
+    #sent = [0, 0];
+
+    /** @param {Context} context @param {'prefix' | 'key'} kind @param {string} name @param {FeedOptions} options */
+    constructor(context, kind, name, options) {
+        this.#context = context;
+        this.#kind = kind;
+        this.#name = name;
+        this.#options = options;
+    }
+
+    /** @returns {Stamp} */
+    now() {
+        const {platform, clock = platform.clock} = this.#context;
+        return [platform.now(), clock()];
+    }
+
+    /**
+     * Resolves to the position of any member that responds.
+     * @param {AbortSignal} [deadline] @returns {Promise<string>}
+     */
+    async probe(deadline) {
+        return (await this.#fetch(this.#watchRequest(0, ''), deadline)).json().position;
+    }
+
+    /**
+     * Fetches all pages at once, so that a slow consumer cannot outlast their revision.
+     * @param {AbortSignal} [deadline] @returns {Promise<Listing>}
+     */
+    async list(deadline) {
+        for (let rest = 50; ; rest = Math.min(2 * rest, 1000)) {
+            const position = await this.probe(deadline), currentAt = this.now();
+            try {
+                const found = await (this.#kind === 'key' ? this.#readKey(deadline) : this.#readPrefix(deadline));
+                return {...found, position: positionAt(position, found.revision), currentAt};
+            } catch (error) {
+                if (!isGone(error) || deadline?.aborted) throw error;
+                await pause(rest, this.#options.signal);
+            }
+        }
+    }
+
+    /** @param {string} since @returns {Promise<Batch>} */
+    async poll(since) {
+        const isLinearizable = this.now()[1] >= this.#oldMemberUntil;
+        const barrier = !isLinearizable && this.#options.isForCache ? await this.#barrier() : undefined;
+        const query = `&since=${encodeURIComponent(since)}${isLinearizable ? '&consistency=linearizable' : ''}`;
+        let page;
+        try {
+            page = (await this.#retrying((isFirst) => this.#pollOnce(query, isFirst))).json();
+        } catch (error) {
+            if (!isLinearizable || !(error instanceof GavelError) || error.status !== 400) throw error;
+            this.#oldMemberUntil = this.now()[1] + OLD_MEMBER_TIME;
+            return this.poll(since);
+        }
+        const batch = {position: page.position, revisions: byRevision(page.events)};
+        if (isLinearizable) return {...batch, currentAt: page.more ? undefined : this.#sent};
+        return {...batch, currentAt: barrier && revisionOf(page.position) >= barrier.revision ? barrier.sent : undefined};
+    }
+
+    /** @param {string} query @param {boolean} isFirst */
+    async #pollOnce(query, isFirst) {
+        const mayWait = isFirst && performance.now() - this.#polledAt < LONGEST_GAP;
+        const turn = mayWait ? this.#context.members.freeTurn() : undefined;
+        if (mayWait && !turn) await pause(this.#polledAt + SHORT_POLL_PAUSE - performance.now(), this.#options.signal);
+        const wait = turn ? POLL_WAIT : 0, began = performance.now();
+        try {
+            const response = await this.#attempt(this.#watchRequest(wait, query), wait);
+            // A short poll that found changes is repeated at once, because there may be more.
+            this.#polledAt = mayWait && !turn && response.json().events.length > 0 ? -Infinity : began;
+            return response;
+        } finally {
+            turn?.end();
+        }
+    }
+
+    // Version 0.2.0 has no linearizable polls. A poll is just as current once it has reached the revision of this read.
+    async #barrier() {
+        const target = `/v1/config?prefix=${encodeURIComponent(this.#name)}&keys_only=true&limit=1`;
+        const {revision} = (await this.#fetch(new Request('GET', target))).json();
+        return {revision, sent: this.#sent};
+    }
+
+    /** @param {AbortSignal} [deadline] */
+    async #readPrefix(deadline) {
+        const found = {revision: 0, pages: /** @type {Entry[][]} */ ([])};
+        for await (const page of pages(this.#name, (request) => this.#fetch(request, deadline))) {
+            found.revision = page.revision;
+            found.pages.push(page.items.map(entryOf));
+        }
+        return found;
+    }
+
+    /** @param {AbortSignal} [deadline] */
+    async #readKey(deadline) {
+        const request = new Request('GET', `/v1/config/${inPath(this.#name)}`);
+        const entries = await this.#fetch(request, deadline).then((response) => [entryIn(this.#name, response)], (error) => {
+            if (codeOf(error) !== 'key-not-found') throw error;
+            return [];
+        });
+        return {revision: request.revision, pages: [entries]};
+    }
+
+    /** @param {number} wait @param {string} query */
+    #watchRequest(wait, query) {
+        const filter = `${this.#kind}=${encodeURIComponent(this.#name)}`;
+        const request = new Request('GET', `/v1/watch?${filter}&values=base64&wait=${duration(wait)}${query}`);
+        request.isPoll = wait > 0;
+        return request;
+    }
+
+    /** @param {Request} request @param {AbortSignal} [deadline] */
+    #fetch(request, deadline) {
+        return this.#retrying(() => this.#attempt(request, 0, deadline), deadline);
+    }
+
+    /** @param {(isFirst: boolean) => Promise<MemberResponse>} attempt @param {AbortSignal} [deadline] */
+    async #retrying(attempt, deadline) {
+        const {signal, onFailure} = this.#options, {count} = this.#context.members, began = performance.now();
+        /** @type {GavelError | undefined} */
+        let bestError;
+        for (let rest = 50; ; rest = Math.min(2 * rest, 1000)) {
+            let hasTimedOut = false;
+            for (let asked = 0; asked < count; asked++) {
+                try {
+                    return await attempt(!bestError);
+                } catch (failure) {
+                    if (!(failure instanceof Unavailable) || signal?.aborted) throw failure;
+                    bestError = moreInformative(bestError, failure);
+                    if (deadline?.aborted) throw bestError;
+                    hasTimedOut ||= failure.cause instanceof Silence;
+                    onFailure?.(bestError, performance.now() - began);
+                }
+            }
+            // The link may be slow even if another member has failed outright.
+            if (hasTimedOut) this.#silence = Math.min(2 * this.#silence, MOST_SILENCE);
+            await unlessAborted(pause(rest, signal), deadline).catch(() => signal?.throwIfAborted());
+        }
+    }
+
+    /** @param {Request} request @param {number} wait @param {AbortSignal} [deadline] */
+    async #attempt(request, wait, deadline) {
+        const {signal, isForCache, onSuccess} = this.#options;
+        this.#sent = this.now();
+        const response = await this.#context.members.attempt(request, wait + this.#silence, signal, deadline);
+        this.#silence = Math.max(LEAST_SILENCE, Math.min(this.#silence, 2 * (request.took - wait)));
+        if (isForCache && response.header('gavel-partial')) {
+            throw new GavelError('partial-rights', `the client may read only some of the keys under "${this.#name}"`);
+        }
+        onSuccess?.();
+        return response;
+    }
+}
+
+/**
+ * Returns whether the cluster no longer has the requested revision, so that only a new snapshot helps.
+ * @param {unknown} error @returns {error is GavelError}
+ */
+export function isGone(error) {
+    return error instanceof GavelError && error.status === 410;
+}
+
+/** @param {any[]} events */
+function byRevision(events) {
+    /** @type {Map<number, Change[]>} */
+    const revisions = new Map();
+    for (const event of events) {
+        const changes = revisions.get(event.revision) ?? [];
+        changes.push({key: event.key, entry: event.event === 'put' ? entryOf(event) : null});
+        revisions.set(event.revision, changes);
+    }
+    return revisions;
+}

@@ -1,0 +1,78 @@
+// This module implements the reads of keys, lists, key history and locks.
+
+import {codeOf} from './errors.js';
+import {Request, inPath} from './members.js';
+import {entryIn, fromBase64} from './values.js';
+
+/** @import {Entry, KeyChange, LockInfo} from '../index.js' */
+/** @import {MemberResponse, Members} from './members.js' */
+
+const PAGE_SIZE = 500;
+
+/**
+ * @param {Members} members @param {string} key @param {{revision?: number, signal?: AbortSignal}} options
+ * @returns {Promise<Entry>}
+ */
+export async function read(members, key, {revision, signal}) {
+    const request = new Request('GET', `/v1/config/${inPath(key)}${revision ? `?revision=${revision}` : ''}`);
+    return entryIn(key, await members.call(request, {signal}));
+}
+
+/**
+ * Only the member that sent a page retains the list's revision, so it also gets the next request.
+ * @param {string} prefix @param {(request: Request) => Promise<MemberResponse>} send
+ * @returns {AsyncGenerator<{revision: number, items: any[]}>}
+ */
+export async function* pages(prefix, send) {
+    const first = `/v1/config?prefix=${encodeURIComponent(prefix)}&values=base64&limit=${PAGE_SIZE}`;
+    for (let request = new Request('GET', first); ;) {
+        const page = (await send(request)).json(), {servedBy} = request;
+        yield page;
+        if (!page.next_cursor) return;
+        request = new Request('GET', `${first}&cursor=${encodeURIComponent(page.next_cursor)}`);
+        request.prefers = servedBy;
+    }
+}
+
+/** @param {Members} members @param {string} key @param {number} limit @param {AbortSignal} [signal] */
+export async function history(members, key, limit, signal) {
+    /** @type {KeyChange[]} */
+    const changes = [];
+    try {
+        for (let cursor = ''; changes.length < limit;) {
+            const size = Math.min(limit - changes.length, PAGE_SIZE);
+            const target = `/v1/history?key=${encodeURIComponent(key)}&limit=${size}${cursor}`;
+            const page = (await members.call(new Request('GET', target), {signal})).json();
+            for (const change of page.changes) {
+                const {revision, version, author, reason, identity, content_type: contentType} = change;
+                const value = await valueOf(members, key, change, signal);
+                changes.push({revision, version, value, contentType, time: new Date(change.time), author, reason, identity});
+            }
+            if (!page.next_cursor) break;
+            cursor = `&cursor=${encodeURIComponent(page.next_cursor)}`;
+        }
+    } catch (error) {
+        // The remaining, older changes have left the history in the meantime.
+        if (codeOf(error) !== 'compacted' || changes.length === 0) throw error;
+    }
+    return changes;
+}
+
+/** @param {Members} members @param {string} key @param {any} change @param {AbortSignal} [signal] */
+async function valueOf(members, key, {kind, encoding, value, content_type: contentType, revision}, signal) {
+    if (kind === 'delete') return null;
+    if (encoding === 'base64') return fromBase64(value);
+    // The history embeds a JSON value in its own document, and parsing has lost the exact bytes.
+    if (/json/i.test(contentType)) return (await read(members, key, {revision, signal})).value;
+    return new TextEncoder().encode(value);
+}
+
+/** @param {Members} members @param {string} name @param {AbortSignal} [signal] @returns {Promise<LockInfo>} */
+export async function inspectLock(members, name, signal) {
+    const lock = (await members.call(new Request('GET', `/v1/locks/${inPath(name)}`), {signal})).json();
+    const waiter = (/** @type {any} */ {session, session_name: sessionName = '', mode = 'exclusive', since, metadata = {}}) =>
+        ({session, sessionName, mode, since: since && new Date(since), metadata});
+    return {name, revision: lock.revision, holderCount: lock.holder_count, queueLength: lock.queue_length,
+            holders: lock.holders.map((/** @type {any} */ each) => ({...waiter(each), token: each.token})),
+            waiters: lock.queue.map(waiter)};
+}
