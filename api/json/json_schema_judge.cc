@@ -11,6 +11,7 @@
 #include <variant>
 
 #include "api/json/json_canonical.h"
+#include "api/json/json_schema.h"
 #include "api/json/json_schema_node.h"
 #include "base/utf8.h"
 
