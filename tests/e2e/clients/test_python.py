@@ -1,30 +1,33 @@
 """These tests cover what is specific to Python: threads, fork, Ctrl-C and the cancellation of tasks."""
 import contextlib
 import os
+import shutil
 import signal
 import subprocess
 import sys
 import textwrap
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 
-from e2e.clients.driver import PYTHON, Setup, setup_for
+from e2e.clients.driver import PYTHON, Setup, one_member, setup_for
 from support.asking import await_that
+from support.checkout import ROOT
 from support.run import Run
 
 pytestmark = pytest.mark.unsanitized('it measures fractions of short TTLs')
 
 
 @contextlib.contextmanager
-def program(setup: Setup, text: str, code: int = 0) -> Iterator[subprocess.Popen[str]]:
+def program(setup: Setup, text: str, code: int = 0, seconds: float = 30) -> Iterator[subprocess.Popen[str]]:
     endpoints = ','.join(f'127.0.0.1:{member.port}' for member in setup.cluster.members)
     source = f'import asyncio, os, threading, time\nfrom gavel import *\n{textwrap.dedent(text)}'
     with subprocess.Popen([sys.executable, '-u', '-c', source], stdout=subprocess.PIPE, text=True,
                           env={**os.environ, **PYTHON, 'GAVEL_ENDPOINTS': endpoints}) as process:
         try:
             yield process
-            assert process.wait(30) == code
+            assert process.wait(seconds) == code
         finally:
             process.kill()
 
@@ -156,7 +159,7 @@ def test_8_ctrl_c_within_a_release_keeps_no_lock(run: Run) -> None:
     with setup_for(run, 'python') as setup, program(setup, '''
         from unittest import TestCase, mock
         lock = Gavel().lock(['a', 'b'], ttl=60)
-        with mock.patch.object(lock.session, 'release', side_effect=KeyboardInterrupt):
+        with mock.patch.object(lock.session._lease, 'release', side_effect=KeyboardInterrupt):
             TestCase().assertRaises(KeyboardInterrupt, lock.release)
         Gavel().lock(['a', 'b'], timeout=0)
             '''):
@@ -199,3 +202,184 @@ def test_errors_name_a_missing_file_and_an_oversized_value(run: Run) -> None:
         TestCase().assertRaisesRegex(GavelError, 'too-large', Gavel().put, 'key', bytes(20 << 20))
             '''):
         pass
+
+
+def test_a_lock_that_is_acquired_twice_or_dropped_explains_the_mistake(run: Run) -> None:
+    with setup_for(run, 'python', cluster=one_member) as setup, program(setup, '''
+        from unittest import TestCase
+        gavel = Gavel()
+        with TestCase().assertNoLogs('gavel'):
+            with gavel.lock('block'):
+                pass
+            gavel.acquire('released').release()
+        with TestCase().assertLogs('gavel') as logs:
+            try:
+                gavel.lock('dropped').acquire()
+                os._exit(3)
+            except RuntimeError:
+                pass
+        assert 'dropped' in logs.output[0] and gavel.inspect_lock('dropped').holder_count == 1
+            '''):
+        pass
+
+
+def test_a_timeout_limits_each_call_and_stop_ends_each_wait(run: Run) -> None:
+    with setup_for(run, 'python', cluster=one_member) as setup, program(setup, '''
+        import socket
+        from unittest import TestCase
+        with socket.create_server(('127.0.0.1', 0)) as silent:
+            gavel = Gavel(f'127.0.0.1:{silent.getsockname()[1]}')
+            for call, *arguments in ((gavel.get, 'k'), (gavel.put, 'k', 1), (gavel.delete, 'k'),
+                                     (gavel.transact, [], [])):
+                began = time.monotonic()
+                TestCase().assertRaises(Unavailable, call, *arguments, timeout=0.2)
+                assert 0.2 <= time.monotonic() - began < 2
+
+        def soon():
+            stop = threading.Event()
+            threading.Timer(0.3, stop.set).start()
+            return stop
+
+        gavel = Gavel()
+        with gavel.lead('deploy', 'first') as leader:
+            TestCase().assertRaises(Cancelled, gavel.lock, 'deploy', stop=soon())
+            TestCase().assertRaises(Cancelled, gavel.lead, 'deploy', 'second', stop=soon())
+            assert gavel.inspect_lock('deploy').queue_length == 0
+            assert [each.text for each in gavel.observe('deploy', stop=soon())] == ['first']
+            assert len(list(gavel.watch('deploy', stop=soon()))) == 2
+            '''):
+        pass
+
+
+def test_a_lock_whose_loss_cancels_the_wait_for_a_thread_is_not_released_early(run: Run) -> None:
+    with setup_for(run, 'python', cluster=one_member) as setup, program(setup, '''
+        from unittest import TestCase
+        async def main():
+            gavel, may_end = AsyncGavel(), threading.Event()
+            with TestCase().assertLogs('gavel') as logs, TestCase().assertRaises(LockLost):
+                async with gavel.lock('deploy', ttl=5, hold_at_most=0.1) as lock:
+                    await asyncio.to_thread(may_end.wait, 20)
+            assert any('thread' in line for line in logs.output)
+            assert (await gavel.inspect_lock('deploy')).holders[0].token == lock.token
+            may_end.set()
+            async with gavel.lock('deploy', timeout=15):
+                pass
+        asyncio.run(main())
+            '''):
+        pass
+
+
+def test_a_session_that_is_not_closed_in_time_exits_the_process(run: Run) -> None:
+    with setup_for(run, 'python', cluster=one_member) as setup, program(setup, '''
+        with Gavel().session(3, on_lost='exit') as session:
+            print(session.id)
+            time.sleep(60)
+            ''', 122) as process:
+        assert process.stdout
+        setup.ask('DELETE', f'/v1/sessions/{process.stdout.readline().strip()}')
+
+
+def test_a_cache_is_stale_in_a_forked_child_and_can_be_closed_by_its_callback(run: Run) -> None:
+    with setup_for(run, 'python', cluster=one_member) as setup, program(setup, '''
+        import queue
+        gavel, states = Gavel(), queue.Queue()
+        gavel.put('app/a', 1)
+        def on_change(changes, revision):
+            if gavel.get('app/a').json() == 2:
+                raise ZeroDivisionError
+            cache.close()
+        cache = gavel.cache('app/', on_change=on_change, on_state=states.put)
+        before = cache.snapshot()
+        if (child := os.fork()) == 0:
+            assert cache.state == 'stale' and cache.get('app/a').json() == 1
+            cache.close()
+            with gavel.cache('app/') as own:
+                os._exit(0 if own.state == 'ready' else 3)
+        assert os.waitpid(child, 0)[1] == 0
+        cache.wait_for(gavel.put('app/a', 2), 10)
+        gavel.put('app/a', 3)
+        assert states.get(timeout=10) == 'stopped' and before['app/a'].json() == 1
+            '''):
+        pass
+
+
+def test_under_gevent_locks_work_and_the_limit_of_keep_alives_is_logged_once(run: Run) -> None:
+    with setup_for(run, 'python', cluster=one_member) as setup, program(setup, '''
+        from gevent import monkey
+        monkey.patch_all(ssl=False)
+        import gevent
+        from unittest import TestCase
+        gavel = Gavel()
+        gavel.put('count', 0)
+        def count():
+            with gavel.lock('deploy') as lock:
+                gavel.put('count', gavel.get('count').json() + 1, guard=lock)
+        with TestCase().assertLogs('gavel') as logs, gavel.cache('count') as cache:
+            gevent.joinall([gevent.spawn(count) for _ in range(5)], raise_error=True)
+            cache.wait_for(gavel.get('count').revision, 10)
+        assert cache.get('count').json() == 5 and sum('gevent' in line for line in logs.output) == 1
+        with gavel.lock('deploy', ttl=2):
+            time.sleep(2)  # Only keep-alives let the lock outlive this.
+            '''):
+        pass
+
+
+def test_responses_that_a_proxy_has_framed_differently_are_read(run: Run) -> None:
+    with setup_for(run, 'python', cluster=one_member) as setup, program(setup, r'''
+        import socket
+        HEAD = b'HTTP/1.1 200 OK\r\ngavel-revision: 1\r\ngavel-version: 1\r\netag: 1\r\ncontent-type: a\r\n'
+        RESPONSES = [HEAD + b'Transfer-Encoding: chunked\r\n\r\n2;x=y\r\nva\r\n3\r\nlue\r\n0\r\nA: b\r\n\r\n',
+                     b'HTTP/1.1 103 Early Hints\r\n\r\n' + HEAD + b'\r\nvalue',
+                     HEAD + b'Content-Length: 9\r\n\r\ncut', b'SSH-2.0\r\n\r\n',
+                     HEAD + b'Content-Length: 5\r\n\r\nvalue']
+        server = socket.create_server(('127.0.0.1', 0))
+        def serve():
+            for response in RESPONSES:
+                with server.accept()[0] as link:
+                    link.recv(4096)
+                    link.sendall(response)
+        threading.Thread(target=serve, daemon=True).start()
+        for _ in range(3):
+            assert Gavel(f'localhost:{server.getsockname()[1]}').get('key', timeout=5).text == 'value'
+            '''):
+        pass
+
+
+def test_the_fixtures_start_and_stop_a_member_whatever_the_environment_says(run: Run, tmp_path: Path) -> None:
+    (tmp_path / 'conftest.py').write_text('pytest_plugins = ["gavel.testing"]\n')
+    (tmp_path / 'test_program.py').write_text(textwrap.dedent('''
+        import os, pytest
+        pids = []
+        def test_first(gavel_member, gavel_client):
+            pids.append(gavel_member.pid)
+            gavel_client.put('key', 'value', timeout=2)
+        def test_second(gavel_client):
+            assert not list(gavel_client.entries())
+            pytest.raises(ProcessLookupError, os.kill, pids[0], 0)
+        '''))
+    (temporary := tmp_path / 'temporary').mkdir()
+    environment = {**os.environ, **PYTHON, 'GAVELD': str(run.programs / 'gaveld'), 'TMPDIR': str(temporary),
+                   'GAVEL_TOKEN_FILE': 'missing', 'GAVEL_CA': 'missing', 'GAVELD_ALPHA': 'invalid'}
+    subprocess.run([sys.executable, '-m', 'pytest', '-q'], cwd=tmp_path, env=environment, check=True,
+                   timeout=60)
+    assert not list(temporary.glob('gavel-*'))
+    subprocess.run([sys.executable, '-c', 'import gavel, sys; assert "pytest" not in sys.modules'],
+                   env=environment, check=True)
+
+
+@pytest.mark.smoke
+def test_the_reference_is_current_and_requires_docstrings(tmp_path: Path) -> None:
+    def check(root: Path) -> int:
+        return subprocess.run([root / 'clients/python/reference', '--check']).returncode
+
+    assert check(ROOT) == 0
+    shutil.copytree(ROOT / 'clients/python', tmp_path / 'clients/python')
+    (tmp_path / 'docs/reference').mkdir(parents=True)
+    shutil.copy(ROOT / 'docs/reference/python.md', tmp_path / 'docs/reference')
+    with open(tmp_path / 'clients/python/gavel/session.py', 'a') as source:
+        print('    def added(self) -> None:\n        pass', file=source)
+    assert subprocess.run([tmp_path / 'clients/python/reference']).returncode == 1
+    source_path = tmp_path / 'clients/python/gavel/session.py'
+    source_path.write_text(source_path.read_text().replace('        pass', '        """Is new."""'))
+    assert check(tmp_path) == 1
+    assert subprocess.run([tmp_path / 'clients/python/reference']).returncode == 0 == check(tmp_path)
