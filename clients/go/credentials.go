@@ -55,7 +55,7 @@ func (c *credentials) rejection(ctx context.Context, r *request, refusal *Error)
 	for !c.differFrom(r.identity) {
 		if r.failsFast || !c.hasWorked.Load() || time.Until(end) <= 0 {
 			if r.identity.token != "" && !tokenForm.MatchString(r.identity.token) {
-				return badFile(c.token.path, errors.New("does not contain a token of the form gavel_ID_SECRET"))
+				return badFile(c.token.path, errors.New("must contain exactly one token of the form gavel_ID_SECRET"))
 			}
 			return refusal
 		}
