@@ -1,4 +1,4 @@
-"""These tests cover what is specific to JavaScript: when a process exits, callbacks, types and the fixture."""
+"""These tests cover what is specific to JavaScript: process exit, callbacks, types and the fixture."""
 import json
 import os
 import shutil
@@ -116,8 +116,9 @@ def test_an_invalid_call_is_rejected_before_anything_is_sent(run: Run) -> None:
 
 def test_an_undefined_revision_is_unconditional_and_causes_one_warning(run: Run) -> None:
     with one_member(run) as setup:
-        assert in_node(setup, "await gavel.put('a', 0, {ifRevision: 0}); await gavel.put('a', 1)").stderr == ''
-        ran = in_node(setup, "for (const value of [2, 3]) await gavel.put('a', value, {ifRevision: undefined})")
+        ran = in_node(setup, "await gavel.put('a', 0, {ifRevision: 0}); await gavel.put('a', 1)")
+        assert ran.stderr == '', ran
+        ran = in_node(setup, "for (const n of [2, 3]) await gavel.put('a', n, {ifRevision: undefined})")
         assert ran.stderr.count('?? 0') == 1 and setup.ask('GET', '/v1/config/a') == 3, ran
 
 
@@ -132,7 +133,8 @@ def test_a_cache_outlives_failing_callbacks_and_can_be_closed_by_one(run: Run) -
             const earlier = cache.snapshot();
             for (const key of 'bcd') await gavel.put(key, '');
             await cache.waitFor(cache.revision + 1000).catch((error) => console.log(error.code));
-            for (const view of [earlier, cache.snapshot()]) console.log([...view].map(({key}) => key).join(''));''')
+            const keysOf = (view) => [...view].map(({key}) => key).join('');
+            console.log(keysOf(earlier), keysOf(cache.snapshot()));''')
         assert (ran.returncode, ran.stdout.split()) == (0, ['stopped', 'cancelled', 'a', 'abc']), ran
         assert 'thrown' in ran.stderr and 'rejected' in ran.stderr
 
@@ -188,7 +190,8 @@ def test_the_fixture_starts_an_isolated_member_and_removes_it(run: Run, tmp_path
         const found = await Promise.all([stopped, forgotten].map((member) => member.client().get('a')));
         await stopped.stop();
         const {existsSync} = await import('node:fs');
-        console.log(JSON.stringify([found.map(Boolean), existsSync(`/proc/${stopped.pid}`), forgotten.endpoint]));
+        const isRunning = existsSync(`/proc/${stopped.pid}`);
+        console.log(JSON.stringify([found.map(Boolean), isRunning, forgotten.endpoint]));
         ''', run.programs / 'gaveld')
     assert ran.returncode == 0, ran
     found, is_running, endpoint = json.loads(ran.stdout)
