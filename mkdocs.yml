@@ -36,6 +36,7 @@ nav:
       - web-ui.md
       - recipes.md
       - clients.md
+      - client-recipes.md
       - migrating.md
       - consul.md
   - Reference:
@@ -44,6 +45,9 @@ nav:
       - Commands: reference/commands.md
       - http-api.md
       - HTTP routes: http-reference.md
+      - Python API: reference/python.md
+      - JavaScript API: reference/javascript.md
+      - Go API: reference/go.md
       - Errors: reference/errors.md
       - limits.md
       - Alarms: reference/alarms.md

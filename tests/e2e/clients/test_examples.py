@@ -1,12 +1,14 @@
-"""These tests run the programs in the examples folder of each library."""
+"""These tests run the programs in each library's examples folder, and the code in docs/client-recipes.md."""
 import contextlib
 import functools
 import os
+import re
 import signal
 import subprocess
 import sys
 import threading
 from collections.abc import Callable
+from pathlib import Path
 from typing import Self
 
 import pytest
@@ -145,3 +147,23 @@ def test_compare_and_set_loses_no_increment(setup: Setup) -> None:
         programs = [stack.enter_context(Example(setup, 'compare_and_set')) for _ in range(4)]
         assert sorted(each.result() for each in programs) == [(0, [str(number)]) for number in range(1, 5)]
     assert setup.ask('GET', '/v1/config/counter') == 4
+
+
+def test_the_python_recipes_print_what_the_manual_shows(run: Run, tmp_path: Path) -> None:
+    page = (ROOT / 'docs/client-recipes.md').read_text()
+    *programs, (test, _) = re.findall(r'^```python\n(.*?)^```\n(?:\n```text\n(.*?)^```$)?', page, re.M | re.S)
+    assert programs
+    with setup_for(run, 'python', cluster=one_member) as setup:
+        environment = {**os.environ, **PYTHON, 'GAVEL_ENDPOINTS': endpoints_of(setup.cluster),
+                       'GAVELD': str(run.programs / 'gaveld')}
+
+        def output_of(*arguments: str) -> str:
+            ran = subprocess.run([sys.executable, *arguments], cwd=tmp_path, env=environment, text=True,
+                                 capture_output=True, timeout=60)
+            assert ran.returncode == 0, ran.stdout + ran.stderr
+            return ran.stdout
+
+        for program, shown in programs:
+            assert output_of('-c', program) == shown
+        (tmp_path / 'test_recipe.py').write_text(test)
+        output_of('-m', 'pytest', 'test_recipe.py')
