@@ -96,8 +96,14 @@ export async function request(path, parameters, init) {
  */
 const staleRead = (path, parameters) => request(path, {...parameters, consistency: 'stale'}, {signal: AbortSignal.timeout(readMs)});
 
-/** @param {string} path @param {Parameters} [parameters] @returns {Promise<any>} */
-export const get = async (path, parameters) => (await staleRead(path, parameters)).json().catch(throwNoResponse);
+/**
+ * Returns the document, plus `isPartial` if the member has omitted what the caller may not read.
+ * @param {string} path @param {Parameters} [parameters] @returns {Promise<any>}
+ */
+export async function get(path, parameters) {
+    const response = await staleRead(path, parameters);
+    return {...await response.json().catch(throwNoResponse), isPartial: response.headers.has('Gavel-Partial')};
+}
 
 /** @param {string} path @param {Parameters} parameters */
 export async function getBytes(path, parameters) {

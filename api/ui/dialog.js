@@ -2,7 +2,7 @@
 
 import {Attempt, ignoreDoubleClick} from './attempt.js';
 import {byId, h, patchChildren} from './dom.js';
-import {command, reasonInputs} from './parts.js';
+import {equivalentCommand, radio, reasonInputs} from './parts.js';
 import {writeBlocker} from './pulse.js';
 import {focusHeading, redraw, reportOutcome} from './signals.js';
 
@@ -10,15 +10,15 @@ import {focusHeading, redraw, reportOutcome} from './signals.js';
 
 /**
  * The dialog's content does not change while it is open. `outdated` returns why the view's latest data
- * contradicts it, or an empty string. `execute` returns the success message.
- * @typedef {{title: string, effects: Child[], needsReason?: boolean, button: string,
+ * contradicts it, or an empty string. `execute` returns the success message. `choice` labels one of several alternatives.
+ * @typedef {{title: string, choice?: string, effects: Child[], needsReason?: boolean, button: string,
  *     commandFor: (reason: string) => string[], outdated: (data: any) => string,
  *     execute: (reason: string, headers: Record<string, string>) => Promise<Child>}} Action
  */
 
 const dialog = /** @type {HTMLDialogElement} */ (byId('dialog'));
 
-/** @type {{action: Action, reason: string, attempt: Attempt} | null} */
+/** @type {{alternatives: Action[], action: Action, reason: string, attempt: Attempt} | null} */
 let form = null;
 
 async function submit() {
@@ -33,6 +33,18 @@ async function submit() {
     else redraw();
 }
 
+/** @param {NonNullable<typeof form>} shown */
+function choices(shown) {
+    /** @param {Action} action */
+    const choose = (action) => {
+        Object.assign(shown, {action, attempt: new Attempt()});
+        redraw();
+    };
+    // A write whose outcome is unknown may only be repeated unchanged.
+    return h('p', {class: 'choices', role: 'radiogroup', 'aria-label': 'Method'},
+        shown.alternatives.map((each) => radio('method', each.choice ?? '', each === shown.action, () => choose(each), shown.attempt.isLocked)));
+}
+
 /** @param {unknown} data */
 export function drawDialog(data) {
     if (!form) return;
@@ -45,24 +57,25 @@ export function drawDialog(data) {
     };
     patchChildren(dialog, h('form', {onsubmit},
         h('h2', {id: 'dialog-title'}, action.title),
+        form.alternatives.length > 1 && choices(form),
         h('ul', {class: 'effects'}, action.effects.filter(Boolean).map((each) => h('li', null, each instanceof Node ? each.cloneNode(true) : each))),
         reasonInputs(form, Boolean(action.needsReason), attempt.isLocked),
-        h('div', {class: 'same'}, h('span', {class: 'quiet'}, 'Equivalent command'), command(action.commandFor(reason))),
-        h('p', {class: 'acts'},
+        equivalentCommand(action.commandFor(reason)),
+        h('footer', null, h('p', {class: 'acts'},
             h('button', {type: 'button', onclick: () => dialog.close()}, attempt.isLocked ? 'Close' : 'Cancel'),
             h('button', {class: 'danger', disabled: Boolean(blocker), 'aria-busy': attempt.isBusy && 'true', onclick: ignoreDoubleClick}, action.button)),
-        h('div', {class: 'error', role: 'alert'}, attempt.explanation(), blocker && h('p', null, blocker))));
+        h('div', {class: 'error', role: 'alert'}, attempt.explanation(), blocker && h('p', null, blocker)))));
 }
 
-/** @param {Action} action */
-export function confirmAction(action) {
+/** @param {Action[]} actions These are alternatives, and the first is the default. */
+export function confirmAction(...actions) {
     // Each render consumes its nodes, so the effects are wrapped in nodes that can be cloned.
-    const effects = action.effects.map((each) => each && h('div', null, each));
-    form = {action: {...action, effects}, reason: '', attempt: new Attempt()};
+    const alternatives = actions.map((action) => ({...action, effects: action.effects.map((each) => each && h('div', null, each))}));
+    form = {alternatives, action: alternatives[0], reason: '', attempt: new Attempt()};
     dialog.replaceChildren();
     redraw();
     dialog.showModal();
-    dialog.querySelector('input')?.focus();
+    /** @type {HTMLElement} */ (dialog.querySelector('[name=reason]')).focus({preventScroll: true});
 }
 
 export const closeDialog = () => dialog.close();

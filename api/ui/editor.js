@@ -1,115 +1,161 @@
 // The editor shows the text, then the diff, and only then the save button, so users review what they write.
 
 import {Attempt, ignoreDoubleClick} from './attempt.js';
+import {mergedNotice, mergeForm, writesList} from './conflict.js';
 import {diffView} from './difference.js';
 import {byId, h} from './dom.js';
 import {fromEditorText, toEditorText} from './lines.js';
-import {name, reasonInputs} from './parts.js';
+import {equivalentCommand, name, radio, reasonInputs} from './parts.js';
 import {hrefTo} from './places.js';
 import {writeBlocker} from './pulse.js';
 import {focusHeading, redraw, reportOutcome} from './signals.js';
 import {isEditableText, putValue} from './value.js';
+import {syntaxErrorIn, valueInput} from './value_input.js';
+import {gavelCommand} from './words.js';
 
-/** @import {Value} from './value.js' */
+/** @import {Write} from './conflict.js' */
+/** @import {Version} from './shapes.js' */
+/** @import {TextValue, Value} from './value.js' */
 /**
- * `reviewed` is the text to save once its diff is shown. It is null during editing.
- * @typedef {{base: Value & {text: string}, typed: string, reviewed: string | null, reason: string, attempt: Attempt}} Draft
+ * `base` is the version that the draft replaces, or null for a new key. `reviewed` is the text to save once its diff is shown,
+ * and null during editing. `choices` holds the decisions on a conflict, and `merged` describes the writes that were merged in.
+ * @typedef {{key: string, type: string, base: TextValue | null, typed: string, reviewed: string | null, reason: string, attempt: Attempt,
+ *     choices: Map<string, boolean>, merged: {origin: string, writes: Write[]} | null}} Draft
  */
+
+const newKeyTypes = [['JSON', 'application/json'], ['Text', 'text/plain']];
+const inlineValueMax = 200;
 
 /** Drafts are stored by key, so they survive navigation. @type {Map<string, Draft>} */
 const drafts = new Map();
 
+/** @param {Draft} draft */
+const baseText = (draft) => draft.base?.text ?? '';
+
 addEventListener('beforeunload', (event) => {
-    if ([...drafts.values()].some(({base, typed}) => typed !== toEditorText(base.text))) event.preventDefault();
+    if ([...drafts.values()].some((draft) => draft.typed !== toEditorText(baseText(draft)))) event.preventDefault();
 });
 
 /** @param {string} id */
 function drawAndFocus(id) {
     redraw();
-    byId(id).focus();
+    byId(id)?.focus();
 }
 
-/** @param {Value & {text: string}} base */
-export function beginDraft(base) {
-    drafts.set(base.key, {base, typed: toEditorText(base.text), reviewed: null, reason: '', attempt: new Attempt()});
+/** An unsaved draft of the key is resumed. @param {string} key @param {TextValue | null} base */
+export function beginDraft(key, base) {
+    drafts.set(key, drafts.get(key) ?? {key, type: base?.type ?? newKeyTypes[0][1], base, typed: toEditorText(base?.text ?? ''),
+        reviewed: null, reason: '', attempt: new Attempt(), choices: new Map(), merged: null});
     drawAndFocus('text');
 }
 
 /** @param {Draft} draft */
 function review(draft) {
-    Object.assign(draft, {reviewed: fromEditorText(draft.base.text, draft.typed), attempt: new Attempt()});
+    Object.assign(draft, {reviewed: fromEditorText(baseText(draft), draft.typed), attempt: new Attempt()});
     drawAndFocus('what-changes');
 }
 
 /** @param {Draft} draft */
+function edit(draft) {
+    Object.assign(draft, {reviewed: null, attempt: new Attempt()});
+    drawAndFocus('text');
+}
+
+/** @param {Draft} draft */
 function discard(draft) {
-    drafts.delete(draft.base.key);
+    drafts.delete(draft.key);
     redraw();
     focusHeading();
 }
 
 /** @param {Draft} draft @param {string} text */
 async function put(draft, text) {
-    const {base, attempt} = draft;
+    const {key, type, base, attempt} = draft;
     if (attempt.isBusy) return;
-    const running = attempt.run((headers) => putValue({...base, bytes: new TextEncoder().encode(text)}, base, draft.reason, headers));
+    const running = attempt.run((headers) => putValue({key, type, bytes: new TextEncoder().encode(text)}, base, draft.reason, headers));
     redraw();
     const version = await running;
     if (version === null) {
-        const isVisible = [...document.forms].some((form) => form.dataset.key === `looking ${base.key}`);
+        const isVisible = [...document.forms].some((form) => form.dataset.key === `looking ${key}`);
         if (isVisible) return void redraw();
-        return void reportOutcome([name(base.key), attempt.mayBeWritten ? ': no response was received, so it may have been saved. ' : ' was not saved. ', h('a', {href: hrefTo('config', base.key)}, 'Return to your draft')]);
+        return void reportOutcome([name(key), attempt.mayBeWritten ? ': no response was received, so it may have been saved. ' : ' was not saved. ', h('a', {href: hrefTo('config', key)}, 'Return to your draft')]);
     }
-    drafts.delete(base.key);
-    reportOutcome([name(base.key), ` was saved as version ${version}. `, h('a', {href: hrefTo('config', base.key, {at: base.revision})}, `View version ${base.version}`)]);
+    drafts.delete(key);
+    reportOutcome([name(key), base ? [` was saved as version ${version}. `, h('a', {href: hrefTo('config', key, {at: base.revision})}, `View version ${base.version}`)] : ' was created.']);
 }
 
-/** @param {Draft} draft @param {Value | null} current */
-function conflictNotice(draft, current) {
-    if (!current) return h('p', {class: 'notice', role: 'alert'}, 'The key was deleted while you were editing. Your draft is kept here, but cannot be saved.');
-    const message = [h('bdi', null, current.author || 'Another client'), ` saved version ${current.version} while you were editing. Your draft is kept.`];
-    if (!isEditableText(current) || current.session) return h('p', {class: 'notice', role: 'alert'}, message, ' That version cannot be edited in the web UI.');
-    const onclick = () => review(Object.assign(draft, {base: current}));
-    return h('div', {class: 'notice'}, h('p', {role: 'alert'}, message), diffView(draft.base.text, current.text),
-        h('p', null, h('button', {type: 'button', class: 'plain', onclick}, `Compare with version ${current.version}`)));
+/** Returns the writes since the draft's base, oldest first. @param {Draft} draft @param {Value | null} current @param {Version[]} versions @returns {Write[]} */
+function writesSince({base}, current, versions) {
+    const first = base ? base.revision + 1 : current?.createRevision ?? Infinity;
+    const writes = versions.filter((each) => each.revision >= first).reverse();
+    // The caller may not be able to read the history, or it may be on another page.
+    return current && !writes.some((each) => each.revision === current.revision) ? [...writes, {...current, kind: 'put'}] : writes;
+}
+
+/** @param {Draft} draft @param {Value | null} current @param {Version[]} versions */
+function conflictNotice(draft, current, versions) {
+    const writes = writesSince(draft, current, versions);
+    const notice = (/** @type {import('./shapes.js').Child} */ rest) => h('div', {class: 'notice conflict'}, h('div', {role: 'alert'}, writesList(writes)), rest);
+    if (!current) return notice(h('p', null, 'The key no longer exists. Your draft is kept here, but cannot be saved.'));
+    if (!isEditableText(current) || current.session) return notice(h('p', null, 'Your draft is kept, but that version cannot be edited in the web UI.'));
+    const onMerge = (/** @type {string} */ typed) => {
+        const merged = {origin: draft.merged?.origin ?? baseText(draft), writes: [...draft.merged?.writes ?? [], ...writes]};
+        review(Object.assign(draft, {base: current, type: current.type, typed, merged, choices: new Map()}));
+    };
+    return notice([current.type !== draft.type && h('p', null, 'The content type is now ', name(current.type), '.'),
+        mergeForm({base: baseText(draft), yours: syntaxErrorIn(draft) ? null : draft.typed, theirs: current.text, version: current.version}, draft.choices, onMerge)]);
 }
 
 /** @param {Draft} draft */
+const typeChoice = (draft) => h('p', {class: 'choices', role: 'radiogroup', 'aria-label': 'Content type'}, newKeyTypes.map(([text, type]) => radio('type', text, draft.type === type, () => {
+    draft.type = type;
+    redraw();
+})));
+
+/** @param {Draft} draft */
 function editForm(draft) {
-    const area = h('textarea', {
-        id: 'text', spellcheck: 'false', autocapitalize: 'off', rows: Math.min(24, Math.max(8, draft.base.text.split('\n').length + 1)),
-        oninput: (/** @type {{target: HTMLTextAreaElement}} */ {target}) => { draft.typed = target.value; }});
-    area.textContent = draft.typed;
-    return h('div', {'data-key': `writing ${draft.base.key}`}, h('label', {for: 'text'}, `New value (version ${draft.base.version + 1})`), area,
-        h('p', {class: 'acts'}, h('button', {onclick: () => discard(draft)}, 'Discard'), h('button', {class: 'main', onclick: () => review(draft)}, 'Review changes')));
+    const {key, base} = draft;
+    return h('div', {'data-key': `writing ${key}`}, !base && typeChoice(draft),
+        valueInput(draft, base ? `New value (version ${base.version + 1})` : 'Value of the new key', baseText(draft).split('\n').length),
+        h('p', {class: 'acts'}, h('button', {onclick: () => discard(draft)}, 'Discard'),
+            h('button', {class: 'main', disabled: Boolean(syntaxErrorIn(draft)), onclick: () => review(draft)}, 'Review changes')));
+}
+
+/** @param {Draft} draft @param {string} text */
+function putCommand({key, type, base, reason}, text) {
+    // The value `-` would select standard input.
+    const isInline = text.length <= inlineValueMax && !text.includes('\n') && text !== '-';
+    return gavelCommand('put', isInline ? [key, text] : key, {file: isInline ? '' : 'FILE', 'content-type': type, 'if-revision': base?.revision ?? '', 'if-absent': !base, reason});
 }
 
 /** @param {Draft} draft @param {string} text @param {boolean} isOutdated */
 function reviewForm(draft, text, isOutdated) {
-    const {base, attempt} = draft;
+    const {key, base, attempt} = draft;
     const onsubmit = (/** @type {Event} */ event) => {
         event.preventDefault();
         put(draft, text);
     };
-    const resumeEditing = () => {
-        Object.assign(draft, {reviewed: null, attempt: new Attempt()});
-        drawAndFocus('text');
-    };
-    const blocker = attempt.isBusy ? '' : writeBlocker();
-    return h('form', {'data-key': `looking ${base.key}`, onsubmit},
-        h('h2', {id: 'what-changes', tabindex: -1}, `Changes from version ${base.version}`), diffView(base.text, text),
+    const blocker = attempt.isBusy ? '' : writeBlocker() || (syntaxErrorIn(draft) ? 'The merged value is not valid JSON. Continue editing to fix it.' : '');
+    return h('form', {'data-key': `looking ${key}`, onsubmit},
+        h('h2', {id: 'what-changes', tabindex: -1}, base ? `Changes from version ${base.version}` : 'Value of the new key'), diffView(base?.text ?? null, text),
         reasonInputs(draft, false, attempt.isLocked),
-        h('p', {class: 'quiet'}, 'Watchers are notified immediately. The value is saved only if no other client has changed the key. You can roll it back later.'),
-        h('p', {class: 'acts'}, h('button', {type: 'button', disabled: attempt.isBusy, onclick: resumeEditing}, 'Continue editing'),
-            h('button', {class: 'main', disabled: text === base.text || isOutdated || Boolean(blocker), 'aria-busy': attempt.isBusy && 'true', onclick: ignoreDoubleClick}, `Save version ${base.version + 1}`)),
-        h('div', {class: 'error', role: 'alert'}, attempt.explanation(), blocker && h('p', null, blocker)));
+        h('p', {class: 'quiet'}, 'Watchers are notified immediately. ',
+            base ? 'The value is saved only if no other client has changed the key. You can roll it back later.' : 'The key is created only if it still does not exist.'),
+        equivalentCommand(putCommand(draft, text)),
+        h('p', {class: 'acts'}, h('button', {type: 'button', disabled: attempt.isBusy, onclick: () => edit(draft)}, 'Continue editing'),
+            h('button', {class: 'main', disabled: text === base?.text || isOutdated || Boolean(blocker), 'aria-busy': attempt.isBusy && 'true', onclick: ignoreDoubleClick},
+                base ? `Save version ${base.version + 1}` : 'Create key')),
+        h('div', {class: 'error', role: 'alert'}, attempt.explanation(), blocker && h('p', null, blocker), isOutdated && h('p', null, 'The key has changed. See the notice above.')));
 }
 
-/** Returns null if the key has no draft. @param {string} key @param {Value | null} current */
-export function editor(key, current) {
+/** Returns null if the key has no draft. @param {string} key @param {Value | null} current @param {Version[]} versions These are sorted newest first. */
+export function editor(key, current, versions) {
     const draft = drafts.get(key);
     if (!draft) return null;
     // The newer version may be the user's own write, whose response has not arrived.
-    const isOutdated = current?.revision !== draft.base.revision && !draft.attempt.isLocked;
-    return h('div', {'data-key': 'editor'}, draft.reviewed === null ? editForm(draft) : reviewForm(draft, draft.reviewed, isOutdated), isOutdated && conflictNotice(draft, current));
+    const isOutdated = current?.revision !== draft.base?.revision && !draft.attempt.isLocked;
+    const conflict = isOutdated && conflictNotice(draft, current, versions);
+    // During editing the notice comes last, so that the text area does not move.
+    return h('div', {'data-key': 'editor'}, draft.reviewed === null ? [editForm(draft), conflict]
+        : [conflict, draft.merged && mergedNotice(draft.merged, draft.typed, baseText(draft)), reviewForm(draft, draft.reviewed, isOutdated)]);
 }

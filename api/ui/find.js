@@ -1,58 +1,135 @@
-// This module has the search box in the header and the view of its results.
+// This module has the search box in the header and the view of its results. The API filters only by prefix,
+// so the browser reads the names and matches them itself.
 
-import {getIfAllowed} from './api.js';
+import {getIfAllowed, orNull} from './api.js';
 import {byId, h} from './dom.js';
-import {link, missingPermission, name, subtitle, title} from './parts.js';
+import {lockColumns} from './locks.js';
+import {clientName, holdersOf, link, missingPermission, name, partialNotice, subtitle, title} from './parts.js';
 import {hrefTo} from './places.js';
-import {focusHeading} from './signals.js';
-import {stableList} from './steady.js';
+import {focusHeading, redraw, refresh} from './signals.js';
+import {sortableList} from './sorting.js';
+import {resetList} from './steady.js';
+import {formatAge, formatCount, formatSize, formatTime, now, pluralise} from './words.js';
 
-/** @import {KeyList, LockList, View} from './shapes.js' */
+/** @import {Child, Item, ListedLock, Place, View} from './shapes.js' */
+/** @import {Column} from './sorting.js' */
+/**
+ * `searched` is the number of names that were read, if there are more.
+ * @template Found
+ * @typedef {{matches: Found[], searched: number | null, isPartial: boolean}} Results
+ */
+/**
+ * A source is a list of the API. `field` names the array in its pages.
+ * @template Found
+ * @typedef {{path: string, parameters: Record<string, boolean>, field: string, heading: string, noun: string, columns: Column<Found>[],
+ *     nameOf: (item: Found) => string, textsOf: (item: Found) => string[], cells: (item: Found, text: string) => Child}} Source
+ */
 
-const shownMax = 20;
+const pageSize = 1000;
+const pagesMax = 10;
+const rowsAtFirst = 20;
+const rowsAdded = 200;
 
-/** @param {string} prefix @returns {Promise<[LockList | null, KeyList | null]>} */
-const lookUp = (prefix) => Promise.all([
-    getIfAllowed('locks', {prefix, limit: shownMax}), getIfAllowed('config', {prefix, limit: shownMax, keys_only: true})]);
+/** @param {string} whole @param {string} part */
+const contains = (whole, part) => whole.toLowerCase().includes(part.toLowerCase());
+
+/** @type {Source<ListedLock>} */
+const lockSource = {
+    path: 'locks', parameters: {}, field: 'locks', heading: 'Locks', noun: 'lock',
+    columns: lockColumns,
+    nameOf: (lock) => lock.name,
+    textsOf: (lock) => [lock.name, ...lock.holders.flatMap((each) => [each.session_name ?? '', each.session])],
+    cells(lock, text) {
+        const holder = holdersOf(lock, lock.holders.find((each) => contains(clientName(each), text) || contains(each.session, text)));
+        return [h('td', null, link('locks', lock.name), h('span', {class: 'narrow line'}, holder)), h('td', {class: 'wide line name'}, holder),
+            h('td', {class: 'number'}, lock.held && formatAge(lock.holders[0].since)), h('td', {class: 'number few'}, lock.queue_length > 0 && formatCount(lock.queue_length))];
+    },
+};
+
+/** @type {Source<Item>} */
+const keySource = {
+    path: 'config', parameters: {keys_only: true}, field: 'items', heading: 'Keys', noun: 'key',
+    columns: [['Key', '', (each) => each.key], ['Size', 'number few size', (each) => each.size], ['Modified', 'number date', (each) => Date.parse(each.modified_at)]],
+    nameOf: (item) => item.key,
+    textsOf: (item) => [item.key],
+    cells: (item) => [h('td', null, link('config', item.key)), h('td', {class: 'number few'}, formatSize(item.size)), h('td', {class: 'number date'}, formatTime(item.modified_at))],
+};
+
+/**
+ * Returns null if the caller may read nothing of the source. An exact match comes first.
+ * @template Found @param {Source<Found>} source @param {string} text @returns {Promise<Results<Found> | null>}
+ */
+async function search({path, parameters, field, nameOf, textsOf}, text) {
+    const readPage = (/** @type {Record<string, string>} */ range) => getIfAllowed(path, {...parameters, ...range, limit: pageSize});
+    let page = await readPage({});
+    if (!page) return null;
+    /** @type {Found[]} */
+    const items = [...page[field]];
+    for (let count = 1; page.next_cursor && count < pagesMax; count++) {
+        // If the list's revision has been compacted, the search ends early and says so.
+        const next = await readPage({cursor: page.next_cursor}).catch(orNull(410));
+        if (!next) break;
+        page = next;
+        items.push(...page[field]);
+    }
+    const searched = page.next_cursor ? items.length : null;
+    // The member still finds later names by their prefix, unless the text is not a valid prefix.
+    if (searched !== null) items.push(...(await readPage({prefix: text}).catch(orNull(400)))?.[field] ?? []);
+    const matches = [...new Map(items.map((each) => [nameOf(each), each])).values()].filter((item) => textsOf(item).some((each) => contains(each, text)));
+    return {matches: matches.sort((a, b) => Number(nameOf(b) === text) - Number(nameOf(a) === text)), searched, isPartial: page.isPartial};
+}
 
 /** @param {Event} event */
-async function submitSearch(event) {
+function submitSearch(event) {
     event.preventDefault();
     const input = /** @type {HTMLInputElement} */ (byId('go'));
     const wanted = input.value.trim();
     if (!wanted) return;
-    // The results view reports any failure.
-    const [locks, keys] = await lookUp(wanted).catch(() => [null, null]);
-    const isLock = locks?.locks[0]?.name === wanted;
-    const isKey = keys?.items[0]?.key === wanted;
     input.value = '';
-    location.hash = hrefTo(isLock === isKey ? 'find' : isLock ? 'locks' : 'config', wanted);
+    const before = location.hash;
+    location.hash = hrefTo('find', wanted);
+    if (location.hash === before) refresh();
 }
 
-export const searchBox = () => h('form', {class: 'go', role: 'search', 'aria-label': 'Locks and keys', onsubmit: submitSearch}, h('input', {
-    id: 'go', 'aria-label': 'Find a lock or key', placeholder: 'Find a lock or key', autocomplete: 'off', spellcheck: 'false', autocapitalize: 'off',
+export const searchBox = () => h('form', {class: 'go', role: 'search', 'aria-label': 'Locks, holders and keys', onsubmit: submitSearch}, h('input', {
+    id: 'go', 'aria-label': 'Find a lock, holder or key', placeholder: 'Find a lock, holder or key', autocomplete: 'off', spellcheck: 'false', autocapitalize: 'off',
     onkeydown: (/** @type {KeyboardEvent} */ event) => event.key === 'Escape' && focusHeading(),
 }));
 
-/** @param {string} kind @param {string} noun @param {string[] | undefined} names @param {string | undefined} moreHref */
-function resultSection(kind, noun, names, moreHref) {
-    const {rows, button} = stableList(kind, names ?? [], (each) => each, {isTruncated: Boolean(moreHref)});
-    return h('section', null, subtitle(kind === 'locks' ? 'Locks' : 'Keys', button),
-        !names ? h('p', {class: 'quiet'}, missingPermission('read', `any matching ${noun}`))
-            : rows.length === 0 ? h('p', {class: 'quiet'}, names.length ? `A matching ${noun} now exists.` : `No matching ${noun}s.`)
-                : h('table', null, h('tbody', null, rows.map(({key, isDeleted}) => h('tr', {'data-key': key, class: isDeleted && 'gone'}, h('td', null, link(kind, key)))))),
-        moreHref && h('p', {class: 'below'}, `Showing the first ${shownMax}. `, h('a', {href: moreHref}, 'Show more')));
+/** This holds the number of rows shown for each source. @type {WeakMap<Place, Record<string, number>>} */
+const rowLimits = new WeakMap();
+
+/** @template Found @param {Place} place @param {Source<Found>} source @param {Results<Found> | null} results */
+function resultSection(place, {heading, noun, columns, nameOf, cells}, results) {
+    if (!results) return h('section', {'aria-label': heading}, subtitle(heading), h('p', {class: 'quiet'}, missingPermission('read', `any ${noun}`)));
+    const {matches, searched, isPartial} = results;
+    const listName = `found ${noun}s`;
+    const limit = rowLimits.get(place)?.[noun] ?? rowsAtFirst;
+    const {rows, button, table} = sortableList(listName, columns, matches, nameOf, {limit});
+    const showMore = () => {
+        rowLimits.set(place, {...rowLimits.get(place), [noun]: limit + rowsAdded});
+        resetList(listName);
+        redraw();
+    };
+    return h('section', {'aria-label': heading}, subtitle(heading, button),
+        isPartial && partialNotice(`may read only some ${noun}s`),
+        searched !== null && h('p', {class: 'notice bound'}, h('b', null, 'Incomplete results.'),
+            ` Only the first ${pluralise(searched, noun)} in name order were searched. A later ${noun} is found only by the beginning of its name, up to ${formatCount(pageSize)} of them.`),
+        rows.length > 0 && table(rows.map(({key, item, isLive}) => h('tr', {'data-key': key, class: !isLive && 'gone'}, cells(item, place.name)))),
+        h('p', {class: 'below'}, matches.length > limit ? [`Showing ${formatCount(limit)} of ${pluralise(matches.length, `matching ${noun}`)}. `, h('button', {class: 'plain', onclick: showMore}, 'Show more')]
+            : matches.length ? `${pluralise(matches.length, `matching ${noun}`)}.` : `No matching ${noun}s${isPartial || searched !== null ? ' among those searched' : ''}.`));
 }
 
-/** @type {View<[LockList | null, KeyList | null]>} */
+/** @type {View<{locks: Results<ListedLock> | null, keys: Results<Item> | null, time: number}>} */
 export const findView = {
     title: (place) => `Search for ${place.name}`,
-    watches: (place) => ({locks: place.name, prefix: place.name}),
-    load: (place) => lookUp(place.name),
-    draw({name: text}, [locks, keys]) {
-        const folder = text.slice(0, text.lastIndexOf('/') + 1);
-        return [title('Search results for ', name(text)),
-            resultSection('locks', 'lock', locks?.locks.map((each) => each.name), locks?.next_cursor && hrefTo('locks', '', {prefix: text})),
-            resultSection('config', 'key', keys?.items.map((each) => each.key), keys?.next_cursor && hrefTo('config', folder, {prefix: text.slice(folder.length)}))];
+    // A search is too expensive to repeat after every change.
+    watches: () => ({}),
+    async load(place) {
+        const [locks, keys] = await Promise.all([search(lockSource, place.name), search(keySource, place.name)]);
+        return {locks, keys, time: now()};
     },
+    draw: (place, {locks, keys, time}) => [title('Search results for ', name(place.name)),
+        h('p', {class: 'below'}, `Results as of ${formatTime(time)}. `, h('button', {class: 'plain', onclick: refresh}, 'Search again')),
+        resultSection(place, lockSource, locks), resultSection(place, keySource, keys)],
 };

@@ -2,12 +2,21 @@
 
 import {get} from './api.js';
 import {h} from './dom.js';
-import {authorLabel, breadcrumb, filter, nameTitle, table, title} from './parts.js';
+import {authorLabel, breadcrumb, filter, nameTitle, partialNotice, searchLink, title} from './parts.js';
 import {hrefTo} from './places.js';
-import {stableList} from './steady.js';
+import {sortableList} from './sorting.js';
 import {formatCount, formatSize, formatTime, pluralise} from './words.js';
 
 /** @import {Item, KeyList, Place, View} from './shapes.js' */
+/** @import {Column} from './sorting.js' */
+/** @typedef {{name: string, key?: Item, keys?: number}} Entry */
+
+// Folders have no size in bytes. They sort by their number of keys, as if they were larger than any key.
+const folderSizeBase = 2 ** 40;
+
+/** @type {Column<Entry>[]} */
+const columns = [['Name', '', (each) => each.name], ['Size', 'number few size', ({key, keys = 0}) => key ? key.size : folderSizeBase + keys],
+    ['Modified', 'number date', ({key}) => key && Date.parse(key.modified_at)], ['Author', 'wide by', ({key}) => key?.author || key?.identity], ['Reason', 'wide', ({key}) => key?.reason]];
 
 /** @param {Place} place */
 const prefixAt = ({name, query}) => name + (query.get('prefix') ?? '');
@@ -20,18 +29,21 @@ export const folderView = {
     title: (place) => place.name || 'Configuration',
     watches: (place) => ({prefix: prefixAt(place)}),
     load: (place) => get('config', {prefix: prefixAt(place), delimiter: '/', keys_only: true, limit: 200, cursor: place.query.get('cursor') ?? undefined}),
-    draw({name: folder, query}, {items, folders = [], next_cursor}) {
+    draw({name: folder, query}, {items, folders = [], next_cursor, isPartial}) {
         const prefix = query.get('prefix') || undefined;
-        /** @type {{name: string, key?: Item, keys?: number}[]} */
+        /** @type {Entry[]} */
         const children = [...items.map((key) => ({name: key.key, key})), ...folders.map((each) => ({name: each.prefix, keys: each.keys}))];
         children.sort((a, b) => a.name < b.name ? -1 : 1);
-        const {rows, button} = stableList('children', children, (each) => each.name, {isTruncated: Boolean(next_cursor), growsFreely: true});
+        const isPage = Boolean(next_cursor) || query.has('cursor');
+        const {rows, button, table} = sortableList('children', columns, children, (each) => each.name, {isTruncated: Boolean(next_cursor), growsFreely: true, isPage});
+        const noKeys = isPartial ? 'No keys that you may read' : 'No keys';
         return [
-            folder ? keyTitle(folder) : [null, title('Configuration')],
+            h('div', {class: 'heading'}, h('div', null, folder ? keyTitle(folder) : [null, title('Configuration')]), h('a', {class: 'button', href: hrefTo('new', folder)}, 'New key…')),
             filter(prefix ?? '', (typed) => hrefTo('config', folder, {prefix: typed || undefined}), button,
-                next_cursor || query.has('cursor') ? `Showing ${formatCount(children.length)}. Type more to narrow the list.` : pluralise(children.length, 'name')),
-            rows.length === 0 ? h('p', null, folder || prefix ? 'No readable keys have this prefix.' : 'No keys.')
-                : table([['Name'], ['Size', 'number few'], ['Modified', 'number date'], ['Author', 'wide by'], ['Reason', 'wide']], rows.map(({key: name, item: {key, keys}, isLive, isDeleted}) =>
+                isPage ? `Showing ${formatCount(children.length)}. Type more to narrow the list.` : pluralise(children.length, 'name')),
+            isPartial && partialNotice(`may read only some keys${folder && ' in this folder'}`),
+            rows.length === 0 ? h('p', null, folder || prefix ? [`${noKeys} have this prefix.`, searchLink(prefix)] : `${noKeys}.`)
+                : table(rows.map(({key: name, item: {key, keys}, isLive, isDeleted}) =>
                     h('tr', {'data-key': name, class: isDeleted && 'gone'},
                         h('td', null, h('a', {class: 'name', href: hrefTo('config', name)}, name.slice(folder.length))),
                         h('td', {class: 'number few'}, isLive && (key ? formatSize(key.size) : keys !== undefined && pluralise(keys, 'key'))),

@@ -15,8 +15,8 @@ export const clusterName = () => pulse.beat?.cluster_name || location.host;
 
 /** @param {Place} place */
 export function header({kind}) {
-    const current = kind === 'sessions' ? 'locks' : kind;
-    const views = [['', 'Overview'], ['locks', 'Locks'], ['config', 'Configuration'], ['members', 'Members']];
+    const current = kind === 'new' ? 'config' : kind;
+    const views = [['', 'Overview'], ['locks', 'Locks'], ['sessions', 'Sessions'], ['config', 'Configuration'], ['members', 'Members']];
     const onclick = () => {
         toggleTimeZone();
         redraw();

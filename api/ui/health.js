@@ -60,8 +60,9 @@ function findingRow({level, code, who, what, advice, alarm}, health) {
     const member = health.members.find((each) => each.name === who);
     const isLost = member?.role === 'voter' && ['member-unreachable', 'never-heard-from'].includes(code);
     const message = who ? [member ? link('members', who) : name(who), `: ${what}.`] : toSentence(what);
-    return row(level, [message, alarm && [' ', h('code', {class: 'alarm-code', title: 'Alarm code'}, alarm)]],
-        [advice, isLost && [' ', h('a', {href: hrefTo('members', who)}, `Replace ${who}`)]]);
+    // The member's advice describes a replacement on the command line, whose steps have a different order.
+    const replacement = ['Start the member, or check the network to it. If it is permanently lost: ', h('a', {href: hrefTo('members', who)}, `Replace ${who}`)];
+    return row(level, [message, alarm && [' ', h('code', {class: 'alarm-code', title: 'Alarm code'}, alarm)]], isLost ? replacement : advice);
 }
 
 /** @param {Health} health @param {boolean} isEmpty This is true if nothing is stored, so nothing can be lost. */
@@ -87,11 +88,13 @@ export function membersTable(health, isWide) {
     /** @param {Member} member */
     const state = (member) => member.heard ? [roleOf(member, health), member.member_id === health.member_id && h('span', {class: 'quiet'}, ' (local)')]
         : [h('b', null, 'unreachable'), member.last_heard && ` ${formatAge(member.last_heard)}`];
+    // In the narrow table, the downtime needs the space of the lag.
+    const hasNoLag = (/** @type {Member} */ member) => !isWide && !member.heard;
     /** @type {[string, string?][]} */
     const more = isWide ? [['Client address', 'wide'], ['Version', 'wide few']] : [];
     return [subtitle(isWide ? 'Cluster members' : 'Members', button), table([['Name', isWide ? '' : 'member'], ['Role'], ...more, ['Lag (slots)', 'number few']],
         rows.map(({key, item, isDeleted}) => h('tr', {'data-key': key, class: isDeleted ? 'gone' : !item.heard && 'missing'},
-            h('td', null, link('members', item.name)), h('td', {class: 'line'}, isDeleted ? 'removed' : state(item)),
+            h('td', null, link('members', item.name)), h('td', {class: 'line', colspan: hasNoLag(item) && 2}, isDeleted ? 'removed' : state(item)),
             isWide && [h('td', {class: 'wide line name'}, item.client_address), h('td', {class: 'wide line'}, item.version)],
-            h('td', {class: 'number few'}, !isDeleted && item.heard && formatCount(item.lag ?? 0)))))];
+            !hasNoLag(item) && h('td', {class: 'number few'}, !isDeleted && item.heard && formatCount(item.lag ?? 0)))))];
 }

@@ -6,19 +6,19 @@ import {diffView} from './difference.js';
 import {h} from './dom.js';
 import {beginDraft, editor} from './editor.js';
 import {keyTitle} from './folder.js';
-import {actionButton, authorLabel, command, definitionList, link, missingPermission, name, subtitle} from './parts.js';
+import {actionButton, authorLabel, command, definitionList, link, missingPermission, name, partialNotice, subtitle} from './parts.js';
 import {hrefTo} from './places.js';
 import {isAllowed} from './pulse.js';
 import {stableList} from './steady.js';
-import {isEditableText, putValue, readValue, valueView} from './value.js';
+import {deleteValue, isEditableText, putValue, readValue, valueView} from './value.js';
 import {formatSize, formatTime, gavelCommand} from './words.js';
 
-/** @import {Version, View} from './shapes.js' */
+/** @import {Child, Page, Version, View} from './shapes.js' */
 /** @import {Value} from './value.js' */
 /**
  * `selected` is the version that the URL names, or a message that says why it is unavailable.
  * @typedef {{key: string, current: Value | null, selected: Value | string | null, schema: string | undefined, mayWrite: boolean,
- *     keyHistory: {changes: Version[], next_cursor?: string} | null, deletion: Version | undefined}} KeyData
+ *     keyHistory: Page & {changes: Version[]} | null, deletion: Version | undefined}} KeyData
  */
 
 /** @param {Value} from @param {Value} into */
@@ -28,17 +28,19 @@ function valueDiff(from, into) {
     return [types, h('p', null, `The size changes from ${formatSize(from.bytes.length)} to ${formatSize(into.bytes.length)}. Binary and large values are not compared.`)];
 }
 
+const keyChanged = 'The key has changed. Close this dialog and review it again.';
+
 /** @param {Value} selected @param {KeyData} data */
 function confirmRollback(selected, {current, deletion}) {
     const {key, version, revision} = selected;
     confirmAction({
         title: `Roll back ${key} to version ${version}?`,
-        effects: [current ? valueDiff(current, selected) : isEditableText(selected) && diffView('', selected.text),
+        effects: [current ? valueDiff(current, selected) : isEditableText(selected) && diffView(null, selected.text),
             `The value of version ${version} is saved as a new version. Watchers are notified immediately.`,
             `Only this key changes, and only if ${current ? 'no other client changes it first' : 'it still does not exist'}.`],
         button: `Roll back to version ${version}`,
         commandFor: (reason) => gavelCommand('rollback', key, {to: revision, 'if-as-at': (current ?? deletion)?.revision ?? '', reason}),
-        outdated: (/** @type {KeyData} */ data) => (data.current ?? data.deletion)?.revision === (current ?? deletion)?.revision ? '' : 'The key has changed. Close this dialog and review it again.',
+        outdated: (/** @type {KeyData} */ data) => (data.current ?? data.deletion)?.revision === (current ?? deletion)?.revision ? '' : keyChanged,
         async execute(reason, headers) {
             const newVersion = await putValue(selected, current, reason || `rollback to version ${version}`, headers);
             return [name(key), ` was saved as version ${newVersion}, with the value of version ${version}.`];
@@ -63,25 +65,49 @@ function oldVersion(selected, data) {
     ];
 }
 
+/** @param {Value} current */
+function confirmDeletion(current) {
+    const {key, version, revision, session} = current;
+    confirmAction({
+        title: `Delete ${key}?`,
+        effects: [`Version ${version} (${formatSize(current.bytes.length)}) is deleted. Watchers are notified immediately.`,
+            'Only this key is deleted, and only if no other client changes it first.',
+            session ? ['The key is ephemeral. Its session ', name(session), ' stays open, and its client may not create the key again.'] : 'You can roll the key back for as long as its history is retained.'],
+        button: 'Delete key',
+        commandFor: (reason) => gavelCommand('rm', key, {'if-revision': revision, reason}),
+        outdated: (/** @type {KeyData} */ data) => data.current?.revision === revision ? '' : keyChanged,
+        async execute(reason, headers) {
+            await deleteValue(current, reason, headers);
+            return [name(key), ' was deleted.'];
+        },
+    });
+}
+
+/** @param {Child} text */
+const hint = (text) => h('p', {class: 'below'}, text);
+
 /** @param {Value} current @param {boolean} mayWrite */
 function currentVersion(current, mayWrite) {
-    const hint = (/** @type {import('./shapes.js').Child} */ text) => h('p', {class: 'below'}, text);
+    if (!mayWrite) return [valueView(current), hint(['Read-only: ', missingPermission('write', 'this key')])];
     const byCommand = [hint('This value cannot be edited in the web UI. Use the command line:'), command(gavelCommand('put', current.key, {file: 'FILE', 'content-type': current.type, 'if-revision': current.revision}))];
-    return [valueView(current), !mayWrite ? hint(['Read-only: ', missingPermission('write', 'this key')])
-        : current.session ? hint('This key is ephemeral, and cannot be edited in the web UI.')
-            : isEditableText(current) ? h('p', {class: 'acts'}, actionButton('Edit…', () => beginDraft(current))) : byCommand];
+    return [valueView(current), h('div', null, current.session ? hint('This key is ephemeral, and cannot be edited in the web UI.') : !isEditableText(current) && byCommand),
+        h('p', {class: 'acts'}, !current.session && isEditableText(current) && actionButton('Edit…', () => beginDraft(current.key, current)),
+            actionButton('Delete…', () => confirmDeletion(current), 'delete'))];
 }
 
 /** @param {KeyData} data */
+const missingKey = ({key, deletion, mayWrite}) => [
+    h('p', {class: 'lead'}, deletion ? `This key was deleted at ${formatTime(deletion.time)}. Select a version to see an earlier value.` : 'This key does not exist, and has no history that you can read.'),
+    mayWrite ? h('p', {class: 'acts'}, actionButton('Create…', () => beginDraft(key, null), 'create')) : hint(['Cannot create it: ', missingPermission('write', 'this key')])];
+
+/** @param {KeyData} data */
 function body(data) {
-    const {key, current, selected, deletion, mayWrite} = data;
-    const draft = editor(key, current);
+    const {key, current, selected, keyHistory, mayWrite} = data;
+    const draft = editor(key, current, keyHistory?.changes ?? []);
     const isOld = typeof selected === 'object' && selected && selected.revision !== current?.revision;
-    const currentState = () => current ? currentVersion(current, mayWrite) : deletion ? h('p', {class: 'lead'}, `This key was deleted at ${formatTime(deletion.time)}. Select a version to see an earlier value.`)
-        : [h('p', {class: 'lead'}, 'This key does not exist, and has no history that you can read. To create it:'), command([...gavelCommand('put', key), 'VALUE'])];
     // The draft keeps its position, and thus its focus, when the version in the URL becomes outdated.
     return [typeof selected === 'string' && h('p', {class: 'notice'}, `${selected} Showing the current state.`), draft,
-        isOld ? h('div', null, oldVersion(selected, data)) : !draft && h('div', null, currentState())];
+        isOld ? h('div', null, oldVersion(selected, data)) : !draft && h('div', null, current ? currentVersion(current, mayWrite) : missingKey(data))];
 }
 
 /** @param {KeyData} data @param {URLSearchParams} query */
@@ -92,7 +118,8 @@ function versions({key, current, selected, keyHistory}, query) {
     return rows.length > 0 && [subtitle('Versions', button), h('ol', {class: 'versions'}, rows.map(({key: revision, item}) => h('li', {'data-key': revision},
         item.kind === 'delete' ? h('span') : h('a', {href: hrefTo('config', key, {at: revision, cursor}), 'aria-current': item.revision === shown && 'true', 'aria-label': `Version ${item.version}`}, item.version),
         h('span', null, h('time', null, formatTime(item.time)), item.kind === 'delete' && ' deleted', ' ', authorLabel(item), item.reason && h('bdi', {class: 'why'}, item.reason))))),
-    keyHistory?.next_cursor && h('p', {class: 'below'}, h('a', {href: hrefTo('config', key, {at: query.get('at') ?? undefined, cursor: keyHistory.next_cursor})}, 'Older versions'))];
+    keyHistory?.next_cursor && h('p', {class: 'below'}, h('a', {href: hrefTo('config', key, {at: query.get('at') ?? undefined, cursor: keyHistory.next_cursor})}, 'Older versions')),
+    keyHistory?.isPartial && partialNotice('may read only the recent history')];
 }
 
 /** @param {string} key @param {string} revision */

@@ -1,14 +1,14 @@
 // The view at #/locks/NAME shows the holders, their sessions and the queue, and offers a forced release.
 
-import {author, get, orNull, pathOf, send} from './api.js';
-import {confirmAction} from './dialog.js';
+import {get, orNull, pathOf} from './api.js';
 import {h} from './dom.js';
-import {actionButton, authorAndReason, breadcrumb, clientName, definitionList, holdersOf, link, missingPermission, nameTitle, subtitle, table} from './parts.js';
+import {actionButton, authorAndReason, boldClientName, breadcrumb, clientName, definitionList, holdersOf, link, missingPermission, nameTitle, subtitle, table} from './parts.js';
 import {hrefTo} from './places.js';
 import {isAllowed} from './pulse.js';
-import {leaseStatus, metadataOf} from './session.js';
+import {confirmForceRelease, grantOf} from './release.js';
+import {metadataOf, sessionStatus} from './session.js';
 import {stableList} from './steady.js';
-import {formatAge, formatCount, formatTime, gavelCommand, pluralise} from './words.js';
+import {formatAge, formatCount, formatTime, pluralise} from './words.js';
 
 /** @import {Holder, Lock, Release, Session, View} from './shapes.js' */
 /** @typedef {{lock: Lock, sessions: Map<string, Session | null>, mayBreak: boolean, seesSessions: boolean}} LockData */
@@ -16,88 +16,36 @@ import {formatAge, formatCount, formatTime, gavelCommand, pluralise} from './wor
 // The pulse reports the leases of at most this many holders.
 const holdersMax = 16;
 
-/** @param {Holder} holder */
-const grantOf = (holder) => `${holder.token} ${holder.session}`;
-
-/** @param {{session: string, session_name?: string}} claim */
-const boldClientName = (claim) => h('b', {class: 'name'}, clientName(claim));
-
-/** @param {Lock} lock */
-function nextHolderText({queue: [next], holder_count, delay}) {
-    if (!next && holder_count > 1) return 'There are no waiters. The other holders keep the lock.';
-    if (!next) return delay ? `There are no waiters. Another holder expired, so a lock delay applies until ${formatTime(delay.until)}.` : 'There are no waiters, so the lock becomes free.';
-    if (holder_count > 1 || delay) return [boldClientName(next), ' is first in the queue, and acquires the lock as soon as it is available.'];
-    return [boldClientName(next), ' acquires the lock immediately, unless it is also waiting for other locks.'];
-}
-
-/** Returns the state on which the effects of a release depend. @param {Lock} lock */
-const releaseContext = (lock) => [lock.queue[0]?.session, lock.holder_count > 1, Boolean(lock.delay)].join();
-
-/** @param {Session | null | undefined} session */
-function sessionEffectText(session) {
-    if (session && !session.ends_with_locks) return '';
-    return `${session ? 'Its session is closed' : 'A session that was opened only for its locks is closed'} when its last lock is released, which deletes the session’s ephemeral keys.`;
-}
-
-/** @param {LockData} data @param {Holder} holder */
-function confirmForceRelease({lock, sessions}, holder) {
-    const {token, session} = holder;
-    const isShared = (/** @type {Lock} */ one) => one.holders.filter((each) => each.token === token).length > 1;
-    confirmAction({
-        title: `Force release of ${lock.name} from ${clientName(holder)}?`,
-        effects: [
-            [boldClientName(holder), ' loses the lock immediately. ', h('b', null, 'Its process may keep running'), ': stop it first if you can.'],
-            'A holder that detects the loss may abort its work. By default, gavel lock sends its command TERM, then KILL.',
-            sessionEffectText(sessions.get(session)),
-            nextHolderText(lock),
-            isShared(lock) ? `Other holders share fencing token ${token}, so writes that give only this token are still accepted.`
-                : `Gavel rejects writes that are guarded by this lock with fencing token ${token}. An external resource that checks fencing tokens rejects them once it has seen a newer one. Any other resource may be written by both clients.`,
-            'This cannot be undone.',
-        ],
-        needsReason: true,
-        button: `Release from ${clientName(holder)}`,
-        commandFor: (reason) => gavelCommand('locks break', lock.name, {token, session, reason: reason || 'REASON'}),
-        outdated(/** @type {LockData} */ {lock: present}) {
-            if (!present.holders.some((each) => grantOf(each) === grantOf(holder))) return `${clientName(holder)} no longer holds the lock.`;
-            return releaseContext(present) === releaseContext(lock) && isShared(present) === isShared(lock) ? '' : 'The holders or the queue have changed. Close this dialog and review the lock again.';
-        },
-        async execute(reason, headers) {
-            await send('DELETE', pathOf('locks', lock.name), {force: true, token, session, reason, author: author.get() || undefined}, headers);
-            return ['The lock was released from ', boldClientName(holder), '.'];
-        },
-    });
-}
-
 /** @param {string} session @param {LockData} data */
 const sessionLink = (session, data) => data.seesSessions ? link('sessions', session) : h('span', {class: 'name'}, session);
 
 /**
- * Every holder, and a free lock, gets the same rows, so the layout stays stable when holders change.
+ * Every holder gets the same rows, so the layout stays stable when holders change.
  * @param {LockData} data @param {Holder | undefined} holder @param {Holder} [named] This is the entry in a list of holders. Without `holder`, it has released the lock.
  */
 function holderPanel(data, holder, named) {
     const {lock} = data;
     const metadata = {...data.sessions.get(holder?.session ?? '')?.metadata, ...holder?.metadata};
     const process = /^([\w.-]+):(\d+)$/.exec(holder?.session_name ?? '');  // `gavel lock` names its sessions in this form.
-    const none = h('span', {class: 'quiet'}, named ? 'Has released the lock.' : 'The lock is not held.');
+    const none = h('span', {class: 'quiet'}, 'Has released the lock.');
     return h('div', {class: named && !holder ? 'holder gone' : 'holder'},
         definitionList([
             named && ['Holder', boldClientName(named)],
-            ['Status', h('div', {class: 'life'}, holder ? leaseStatus(holder.session) : none)],
+            ['Status', h('div', {class: 'life'}, holder ? sessionStatus(holder.session, holder.asked_to_let_go) : none)],
             ['Client', h('div', {class: 'line'}, process ? `PID ${process[2]} on ${process[1]}` : holder?.session_name)],
             ['Session', holder && sessionLink(holder.session, data)],
             ['Held since', holder && [formatTime(holder.since), holder.mode === 'shared' && `, shared${lock.limit ? ` (limit ${lock.limit})` : ''}`]],
             ['Fencing token', holder && h('a', {href: hrefTo('locks', lock.name, {token: holder.token})}, holder.token)],
             ['Metadata', h('div', {class: 'said', tabindex: JSON.stringify(metadata).length > 60 && 0}, Object.keys(metadata).length ? metadataOf(metadata) : holder && h('span', {class: 'quiet'}, 'none'))]]),
         h('p', {class: 'acts'}, !data.mayBreak ? h('span', {class: 'quiet'}, 'Cannot force a release: ', missingPermission('break', 'this lock'))
-            : holder ? actionButton('Force release…', () => confirmForceRelease(data, holder)) : h('button', {disabled: true, 'data-key': 'opener'}, 'Force release…')));
+            : holder ? actionButton('Force release…', () => confirmForceRelease(lock, holder, data.sessions.get(holder.session))) : h('button', {disabled: true, 'data-key': 'opener'}, 'Force release…')));
 }
 
 /** @param {LockData} data */
 function holders(data) {
     const {lock} = data;
     const {rows, button} = stableList('holders', lock.holders, grantOf, {limit: holdersMax});
-    if (rows.length <= 1 && lock.holder_count <= 1) return h('section', null, holderPanel(data, lock.holders[0]));
+    if (rows.length <= 1 && lock.holder_count <= 1) return lock.holders.length > 0 && h('section', null, holderPanel(data, lock.holders[0]));
     return h('section', null, subtitle('Holders', button), rows.map(({item, isLive}) => holderPanel(data, isLive ? item : undefined, item)),
         lock.holder_count > holdersMax && h('p', {class: 'below'}, `Showing the first ${holdersMax} of ${formatCount(lock.holder_count)}.`));
 }

@@ -2,12 +2,17 @@
 
 import {get} from './api.js';
 import {h} from './dom.js';
-import {filter, holdersOf, link, name, table, title} from './parts.js';
+import {filter, holdersOf, link, name, partialNotice, searchLink, title} from './parts.js';
 import {hrefTo} from './places.js';
-import {stableList} from './steady.js';
+import {byAge, sortableList} from './sorting.js';
 import {formatAge, formatCount, pluralise} from './words.js';
 
-/** @import {LockList, Place, View} from './shapes.js' */
+/** @import {ListedLock, LockList, Place, View} from './shapes.js' */
+/** @import {Column} from './sorting.js' */
+
+/** @type {Column<ListedLock>[]} */
+export const lockColumns = [['Lock', '', (each) => each.name], ['Held by', 'wide', (each) => each.held ? holdersOf(each) : undefined],
+    ['Held for', 'number', (each) => byAge(each.holders[0]?.since)], ['Waiters', 'number few', (each) => each.queue_length]];
 
 /** @param {Place} place */
 const filterOf = ({query}) => ({prefix: query.get('prefix') || undefined, waited: query.get('waited') ?? undefined});
@@ -17,18 +22,21 @@ export const locksView = {
     title: () => 'Locks',
     watches: (place) => ({locks: filterOf(place).prefix ?? ''}),
     load: (place) => get('locks', {...filterOf(place), cursor: place.query.get('cursor') ?? undefined, limit: 200}),
-    draw(place, {locks, next_cursor}) {
+    draw(place, {locks, next_cursor, isPartial}) {
         const listFilter = filterOf(place);
         const isFirst = !place.query.has('cursor');
-        const {rows, button} = stableList('locks', locks, (each) => each.name, {isTruncated: Boolean(next_cursor), growsFreely: true});
-        const none = listFilter.prefix ? ['No readable locks begin with ', name(listFilter.prefix), listFilter.waited && ' and have waiters', '.']
-            : listFilter.waited ? 'No locks have waiters.' : 'No locks are held, requested or recently released.';
+        const isPage = !isFirst || Boolean(next_cursor);
+        const {rows, button, table} = sortableList('locks', lockColumns, locks, (each) => each.name, {isTruncated: Boolean(next_cursor), growsFreely: true, isPage});
+        const noLocks = isPartial ? 'No locks that you may read' : 'No locks';
+        const none = listFilter.prefix ? [`${noLocks} begin with `, name(listFilter.prefix), listFilter.waited && ' and have waiters', '.', searchLink(listFilter.prefix)]
+            : listFilter.waited ? `${noLocks} have waiters.` : `${noLocks} are held, requested or recently released.`;
         return [
             title(listFilter.waited ? 'Contended locks' : 'Locks'),
             filter(listFilter.prefix ?? '', (typed) => hrefTo('locks', '', {...listFilter, prefix: typed || undefined}), button,
-                isFirst && !next_cursor ? pluralise(locks.length, 'lock') : `Showing ${formatCount(locks.length)}. Type more to narrow the list.`),
+                !isPage ? pluralise(locks.length, 'lock') : `Showing ${formatCount(locks.length)}. Type more to narrow the list.`),
+            isPartial && partialNotice('may read only some locks'),
             rows.length === 0 ? h('p', null, isFirst ? none : 'No more locks.')
-                : table([['Lock'], ['Held by', 'wide'], ['Held for', 'number'], ['Waiters', 'number few']], rows.map(({key, item, isLive, isDeleted}) => {
+                : table(rows.map(({key, item, isLive, isDeleted}) => {
                     const holder = isLive ? holdersOf(item) : !isDeleted ? 'on the next page' : listFilter.waited ? 'no waiters' : 'free';
                     return h('tr', {'data-key': key, class: isDeleted ? 'gone' : !(isLive && item.held) && 'free'},
                         h('td', null, link('locks', key), h('span', {class: 'narrow line'}, holder)), h('td', {class: 'wide line name'}, holder),

@@ -10,11 +10,13 @@ import {keyView} from './key.js';
 import {lockView} from './lock.js';
 import {locksView} from './locks.js';
 import {memberView} from './member.js';
+import {newKeyView} from './new_key.js';
 import {overview} from './overview.js';
 import {title} from './parts.js';
 import {currentRoute} from './places.js';
 import {pulse, subscribe} from './pulse.js';
 import {sessionView} from './session.js';
+import {sessionsView} from './sessions.js';
 import {leaveSignIn, signIn} from './sign_in.js';
 import {announce, focusHeading, signals} from './signals.js';
 import {keepPointerPosition, resetLists} from './steady.js';
@@ -24,14 +26,16 @@ import {keepPointerPosition, resetLists} from './steady.js';
 
 // A page reloads its view about twice a second at most, regardless of the write rate.
 const reloadPauseMs = 400;
-const retryMs = 2000;
+const repeatMs = 2000;
 
 /** @param {Place} place @returns {View<any>} */
 function viewAt({kind, name}) {
     if (kind === 'locks') return name ? lockView : locksView;
     if (kind === 'config') return name && !name.endsWith('/') ? keyView : folderView;
     if (kind === 'members') return memberView;
-    return kind === 'sessions' && name ? sessionView : kind === 'find' && name ? findView : overview;
+    if (kind === 'sessions') return name ? sessionView : sessionsView;
+    if (kind === 'new') return newKeyView;
+    return kind === 'find' && name ? findView : overview;
 }
 
 /**
@@ -97,9 +101,9 @@ async function load() {
         await loadOnce(target);
         if (target === visit) draw();
         // A pulse sends `changed` when it reconnects, so no retry is needed while it is down.
-        const retries = Boolean(target.loadError?.isRetryable) && !pulse.streamError;
-        target.isDue ||= retries;
-        await new Promise((resolve) => setTimeout(resolve, retries ? retryMs : reloadPauseMs));
+        const repeats = Boolean(target.loadError ? target.loadError.isRetryable : target.view.isPolled) && !pulse.streamError;
+        target.isDue ||= repeats;
+        await new Promise((resolve) => setTimeout(resolve, repeats ? repeatMs : reloadPauseMs));
     }
     target.isLoading = false;
 }
@@ -127,6 +131,10 @@ signals.addEventListener('caller', () => {
 });
 signals.addEventListener('redraw', draw);
 signals.addEventListener('reload', load);
+signals.addEventListener('refresh', () => {
+    visit.wantsReset = true;
+    load();
+});
 signals.addEventListener('rights', () => { visit.wantsReset = true; });
 signals.addEventListener('done', (event) => {
     const outcome = h('p', {class: 'done'}, /** @type {CustomEvent} */ (event).detail);

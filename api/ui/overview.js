@@ -3,27 +3,34 @@
 import {getIfAllowed} from './api.js';
 import {h} from './dom.js';
 import {findings, membersTable, summary} from './health.js';
-import {authorAndReason, command, holdersOf, link, missingPermission, subtitle, table, title} from './parts.js';
+import {lockColumns} from './locks.js';
+import {authorAndReason, command, holdersOf, link, missingPermission, partialNotice, subtitle, title} from './parts.js';
 import {hrefTo} from './places.js';
 import {noLeader, pulse} from './pulse.js';
+import {byAge, sortableList} from './sorting.js';
 import {stableList} from './steady.js';
 import {formatAge, formatCount, formatTime, pluralise} from './words.js';
 
 /** @import {Change, ListedLock, LockList, View} from './shapes.js' */
-/** @typedef {{waited: LockList | null, changes: Change[], isEmpty: boolean}} Overview */
+/** @import {Column} from './sorting.js' */
+/** @typedef {{waited: LockList | null, changes: Change[], hidesChanges: boolean, isEmpty: boolean}} Overview */
 
 const waitedMax = 1000;
 
 /** A standby may wait forever behind an old holder, so among equal queues the newest holder ranks first. @param {ListedLock} a @param {ListedLock} b */
 const byUrgency = (a, b) => b.queue_length - a.queue_length || (b.holders[0]?.since ?? '').localeCompare(a.holders[0]?.since ?? '');
 
+const [nameColumn, holderColumn, [, , heldFor], waitersColumn] = lockColumns;
+/** @type {Column<ListedLock>[]} */
+const columns = [nameColumn, holderColumn, ['Held for', 'number wide', heldFor], ['Longest wait', 'number longest', (each) => byAge(each.waited_since)], waitersColumn];
+
 /** @param {LockList} list */
-function contendedLocks({locks, next_cursor}) {
-    const {rows, button} = stableList('waited', [...locks].sort(byUrgency), (each) => each.name, {limit: 8});
+function contendedLocks({locks, next_cursor, isPartial}) {
+    const {rows, button, table} = sortableList('waited', columns, [...locks].sort(byUrgency), (each) => each.name, {limit: 8, isPage: Boolean(next_cursor)});
     const others = locks.length - rows.filter((row) => row.isLive).length;
-    return h('section', null, subtitle('Contended locks', button),
-        rows.length === 0 ? h('p', {class: 'quiet'}, locks.length ? `Clients are now waiting for ${pluralise(locks.length, 'lock')}.` : 'No locks have waiters.')
-            : table([['Lock'], ['Held by', 'wide'], ['Held for', 'number wide'], ['Longest wait', 'number'], ['Waiters', 'number few']], rows.map(({key, item, isLive}) => {
+    return h('section', null, subtitle('Contended locks', button), isPartial && partialNotice('may read only some locks'),
+        rows.length === 0 ? h('p', {class: 'quiet'}, locks.length ? `Clients are now waiting for ${pluralise(locks.length, 'lock')}.` : `No locks ${isPartial ? 'that you may read ' : ''}have waiters.`)
+            : table(rows.map(({key, item, isLive}) => {
                 const holder = isLive ? holdersOf(item) : next_cursor ? 'unknown' : 'no waiters';
                 return h('tr', {'data-key': key, class: !isLive && 'gone'},
                     h('td', null, link('locks', key), h('span', {class: 'narrow line'}, holder)), h('td', {class: 'wide line name'}, holder),
@@ -45,11 +52,12 @@ function describeChange({event, revision, key = '', version, lock = '', token, n
     return event === 'put' ? [link('config', key, {at: revision}), ` version ${version}`] : [link('config', key), ' deleted'];
 }
 
-/** @param {Change[]} changes */
-function recentChanges(changes) {
+/** @param {Change[]} changes @param {boolean} isPartial */
+function recentChanges(changes, isPartial) {
     const keyOf = (/** @type {Change} */ each) => [each.revision, each.event, each.key, each.lock, each.session, each.name, each.change].join(' ');
     const {rows, button} = stableList('changes', changes, keyOf, {keepsRows: true, growsFreely: true});
-    return h('section', null, subtitle('Recent changes', button), rows.length === 0 ? h('p', {class: 'quiet'}, 'No recent changes.')
+    return h('section', null, subtitle('Recent changes', button), isPartial && partialNotice('may read only some changes'),
+        rows.length === 0 ? h('p', {class: 'quiet'}, `No recent changes${isPartial ? ' that you may read' : ''}.`)
         : h('table', {class: 'changes'}, h('tbody', null, rows.map(({key, item}) => h('tr', {'data-key': key},
             h('td', {class: 'when'}, item.time && formatTime(item.time)),
             h('td', null, describeChange(item), ' ', h('span', {class: 'quiet'}, authorAndReason({...item, reason: item.reason ?? item.comment}))))))));
@@ -73,9 +81,9 @@ export const overview = {
         let isEmpty = !pulse.access?.enabled && changes.every((each) => each.event === 'member');
         isEmpty &&= (await getIfAllowed('locks', {limit: 1}))?.locks.length === 0;
         isEmpty &&= (await getIfAllowed('config', {limit: 1, keys_only: true}))?.items.length === 0;
-        return {waited, changes, isEmpty};
+        return {waited, changes, hidesChanges: latestChanges?.isPartial ?? true, isEmpty};
     },
-    draw(place, {waited, changes, isEmpty}) {
+    draw(place, {waited, changes, hidesChanges, isEmpty}) {
         const {health, beat} = pulse;
         const fallbackSummary = !beat?.leader_id ? `${noLeader} Writes are unavailable.` : beat.ready ? 'The cluster is available.' : 'This member is not ready yet.';
         return [
@@ -84,7 +92,7 @@ export const overview = {
             h('div', {class: 'beside'},
                 h('div', null, isEmpty ? firstSteps() : [
                     waited ? contendedLocks(waited) : h('section', null, subtitle('Contended locks'), h('p', {class: 'quiet'}, missingPermission('read', 'any lock'))),
-                    recentChanges(changes)]),
+                    recentChanges(changes, hidesChanges)]),
                 h('aside', null, health ? membersTable(health, false) : beat?.ready && [subtitle('Members'), h('p', {class: 'quiet'}, missingPermission('read', 'members'))])),
         ];
     },

@@ -41,10 +41,13 @@ export const definitionList = (pairs, kind = '') => h('dl', {class: `facts ${kin
 /** @param {{session: string, session_name?: string} | Claim} claim */
 export const clientName = (claim) => claim.session_name || claim.session;
 
-/** @param {ListedLock} lock */
-export function holdersOf(lock) {
+/** @param {{session: string, session_name?: string}} claim */
+export const boldClientName = (claim) => h('b', {class: 'name'}, clientName(claim));
+
+/** @param {ListedLock} lock @param {Claim} [named] This is the holder to name, by default the first. */
+export function holdersOf(lock, named = lock.holders[0]) {
     if (lock.holders.length === 0) return lock.delay ? 'lock delay' : lock.queue_length ? 'not granted yet' : 'free';
-    return clientName(lock.holders[0]) + (lock.holder_count > 1 ? ` and ${lock.holder_count - 1} more` : '');
+    return clientName(named) + (lock.holder_count > 1 ? ` and ${lock.holder_count - 1} more` : '');
 }
 
 /** The identity is authenticated, whereas the author is only what the client claimed. @param {Note} note */
@@ -78,11 +81,24 @@ export function command(words) {
         h('button', {class: 'plain', type: 'button', onclick}, copied === text ? 'Copied' : 'Copy'));
 }
 
+/** @param {string[]} words */
+export const equivalentCommand = (words) => h('div', {class: 'same'}, h('span', {class: 'quiet'}, 'Equivalent command'), command(words));
+
+/** Says that the member has omitted something from a list. @param {string} restriction */
+export const partialNotice = (restriction) => h('p', {class: 'notice partial'}, h('b', null, 'Partial view: '), name(pulse.access?.identity ?? 'anonymous'), ` ${restriction}.`);
+
 /** @param {string} verb @param {string} what */
 export const missingPermission = (verb, what) => [name(pulse.access?.identity ?? 'anonymous'), ' has no ', h('code', null, verb), ` permission on ${what}.`];
 
-/** Returns the button that starts a write. @param {string} text @param {() => unknown} onclick */
-export const actionButton = (text, onclick) => h('button', {onclick, disabled: Boolean(writeBlocker()), 'data-key': 'opener'}, text);
+/** Returns the button that starts a write. @param {string} text @param {() => unknown} onclick @param {string} key This differs between adjacent buttons. */
+export const actionButton = (text, onclick, key = 'opener') => h('button', {onclick, disabled: Boolean(writeBlocker()), 'data-key': key}, text);
+
+/** Enter opened the form, so it must not also submit it. @param {KeyboardEvent} event */
+const ignoreEnter = (event) => event.key === 'Enter' && event.preventDefault();
+
+/** @param {string} group @param {string} text @param {boolean} checked @param {() => unknown} oninput */
+export const radio = (group, text, checked, oninput, disabled = false) =>
+    h('label', {class: 'radio'}, h('input', {type: 'radio', name: group, checked, disabled, oninput, onkeydown: ignoreEnter}), text);
 
 /** @param {{reason: string}} note This receives the typed reason. @param {boolean} isRequired @param {boolean} isLocked */
 export function reasonInputs(note, isRequired, isLocked) {
@@ -93,13 +109,15 @@ export function reasonInputs(note, isRequired, isLocked) {
         store(target.value);
         redraw();
     };
-    // Enter opened the form, so it must not also submit it.
-    return h('p', {class: 'pair', onkeydown: (/** @type {KeyboardEvent} */ event) => event.key === 'Enter' && event.preventDefault()},
+    return h('p', {class: 'pair', onkeydown: ignoreEnter},
         h('label', null, isRequired ? 'Reason' : 'Reason (optional, visible to others)', h('input', {
             name: 'reason', value: note.reason, required: isRequired, readonly: isLocked, autocomplete: 'off', oninput: inputHandler((text) => { note.reason = text; })})),
         h('label', {class: 'short'}, 'Your name', h('input', {
             name: 'author', value: author.get(), readonly: isLocked, autocomplete: 'off', oninput: inputHandler(author.set)})));
 }
+
+/** A filter matches only prefixes, so an empty list offers the search. @param {string | undefined} text */
+export const searchLink = (text) => text && [' ', h('a', {href: hrefTo('find', text)}, 'Search in all parts of names')];
 
 /** @type {ReturnType<typeof setTimeout> | undefined} */
 let typingPause;

@@ -2,23 +2,34 @@
 
 import {get, orNull, pathOf} from './api.js';
 import {h} from './dom.js';
-import {breadcrumb, definitionList, link, name, subtitle} from './parts.js';
+import {authorAndReason, breadcrumb, definitionList, link, name, partialNotice, subtitle} from './parts.js';
 import {pulse} from './pulse.js';
 import {stableList} from './steady.js';
 import {formatCount, formatDuration, now, parseDuration} from './words.js';
 
-/** @import {Session, View} from './shapes.js' */
+/** @import {Note, Session, View} from './shapes.js' */
+
+/** @param {{expires_in?: string, at: number}} lease */
+const remainingMs = (lease) => parseDuration(lease.expires_in ?? '') - Math.max(0, now() - lease.at);
 
 /** The lease status helps the user to decide whether to wait, to contact the owner or to intervene. @param {string} session */
-export function leaseStatus(session) {
+function leaseStatus(session) {
     const lease = pulse.leases.get(session);
     if (!pulse.beat?.leader_id || (lease && !lease.expires_in)) return 'Unknown: this member cannot reach a leader.';
     if (!lease?.expires_in) return 'Checking with the leader…';
     const ttl = parseDuration(lease.ttl);
-    const remaining = parseDuration(lease.expires_in) - Math.max(0, now() - lease.at);
+    const remaining = remainingMs(lease);
     // Clients renew after a third of the TTL. A new leader gives every session its full TTL, even if its client has died.
     if (ttl - remaining < ttl * 0.6) return `Session renewed ${formatDuration(ttl - remaining)} ago. Its TTL is ${formatDuration(ttl)}.`;
     return h('b', {class: 'fading'}, `No keep-alive for ${formatDuration(ttl - remaining)}. The session expires in ${formatDuration(remaining)}.`);
+}
+
+/** A session that was asked to release its locks can no longer be renewed. @param {string} session @param {Note | undefined} request */
+export function sessionStatus(session, request) {
+    if (!request) return leaseStatus(session);
+    const lease = pulse.leases.get(session);
+    const expiry = pulse.beat?.leader_id && lease?.expires_in ? ` The session expires in ${formatDuration(remainingMs(lease))}.` : '';
+    return [h('b', {class: 'fading'}, 'Asked to release its locks'), ' (', authorAndReason(request), ').', expiry];
 }
 
 /** @param {object} metadata */
@@ -39,11 +50,12 @@ export const sessionView = {
     watches: (place) => ({session: place.name}),
     load: async (place) => ({session: await get(pathOf('sessions', place.name)).catch(orNull(404))}),
     draw: ({name: id}, {session}) => [
-        breadcrumb('locks', 'Locks'),
+        breadcrumb('sessions', 'Sessions'),
         h('h1', {tabindex: -1, class: 'name'}, h('b', null, session?.name || id)),
         !session ? h('p', {class: 'lead'}, `Session ${id} does not exist. It may have expired or been closed, which releases its locks.`) : [
-            definitionList([['Status', leaseStatus(id)], ['Session', name(id)], session.identity ? ['Identity', name(session.identity)] : false,
-                ['TTL', formatDuration(parseDuration(session.ttl))], ['Ephemeral keys', session.keys],
+            session.isPartial && partialNotice('may see only some of this session’s locks, and none of its keys'),
+            definitionList([['Status', sessionStatus(id, session.asked_to_let_go)], ['Session', name(id)], session.identity ? ['Identity', name(session.identity)] : false,
+                ['TTL', formatDuration(parseDuration(session.ttl))], !session.isPartial && ['Ephemeral keys', session.keys],
                 Object.keys(session.metadata).length > 0 && ['Metadata', metadataOf(session.metadata)]]),
             locksOf('Locks held', session.held, session.held_count), locksOf('Locks requested', session.waiting, session.waiting_count)],
     ],

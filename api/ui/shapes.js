@@ -14,31 +14,33 @@
  * @typedef {{id: string, ttl: string, expires_in?: string}} Lease
  * @typedef {{enabled: boolean, identity: string, proof: string}} Access
  *
+ * @typedef {{next_cursor?: string, isPartial: boolean}} Page
  * @typedef {{session: string, session_name: string, since: string, mode: string}} Claim
- * @typedef {Claim & {token: number, metadata: object}} Holder
+ * @typedef {Claim & {token: number, metadata: object, asked_to_let_go?: Note}} Holder
  * @typedef {{name: string, held: boolean, limit?: number, holders: Holder[], holder_count: number,
  *     queue_length: number, waited_since?: string, delay?: {until: string}}} ListedLock
  * @typedef {{session: string, session_name?: string, token: number, at: string, reason: string,
  *     author?: string, comment?: string, identity?: string}} Release
  * @typedef {ListedLock & {queue: (Claim & {position: number})[],
  *     last_release?: Release}} Lock
- * @typedef {{locks: ListedLock[], next_cursor?: string}} LockList
+ * @typedef {Page & {locks: ListedLock[]}} LockList
  * @typedef {{id: string, name: string, ttl: string, metadata: Record<string, unknown>, identity?: string,
  *     held: string[], held_count: number, waiting: string[], waiting_count: number, keys: number,
- *     ends_with_locks?: boolean}} Session
+ *     ends_with_locks?: boolean, created_at: string, asked_to_let_go?: Note, isPartial?: boolean}} Session
+ * @typedef {Page & {sessions: Session[]}} SessionList
  *
  * @typedef {{author?: string, reason?: string, identity?: string}} Note
  * @typedef {Note & {key: string, modified_at: string, size: number}} Item
- * @typedef {{items: Item[], folders?: {prefix: string, keys?: number}[], next_cursor?: string}} KeyList
+ * @typedef {Page & {items: Item[], folders?: {prefix: string, keys?: number}[]}} KeyList
  * @typedef {Note & {kind: string, revision: number, version: number, time: string}} Version
  * @typedef {Note & {event: string, revision: number, time?: string, key?: string, version?: number,
  *     lock?: string, token?: number, session?: string, comment?: string, name?: string, change?: string}} Change
  */
 
 /**
- * `watches` returns the parameters of the pulse that triggers reloads.
+ * `watches` returns the parameters of the pulse that triggers reloads. `isPolled` marks a view whose changes the pulse does not report.
  * @template Data
- * @typedef {{title: (place: Place) => string, watches: (place: Place) => Record<string, string>,
+ * @typedef {{title: (place: Place) => string, watches: (place: Place) => Record<string, string>, isPolled?: boolean,
  *     load: (place: Place) => Promise<Data>, draw: (place: Place, data: Data) => Child[]}} View
  */
 

@@ -9,6 +9,9 @@ export const signals = new EventTarget();
 export const redraw = () => signals.dispatchEvent(new Event('redraw'));
 export const reload = () => signals.dispatchEvent(new Event('reload'));
 
+/** Reloads the view, and shows the new rows without waiting for a click. */
+export const refresh = () => signals.dispatchEvent(new Event('refresh'));
+
 // A missing row may now be hidden rather than deleted, so all lists are reset.
 export const rightsMayHaveChanged = () => signals.dispatchEvent(new Event('rights'));
 

@@ -8,19 +8,25 @@ import {formatCount} from './words.js';
 const lists = new Map();
 
 /**
+ * @template Item
+ * @typedef {{limit?: number, isTruncated?: boolean, growsFreely?: boolean, keepsRows?: boolean, compare?: (a: Item, b: Item) => number}} ListOptions
+ */
+
+/**
  * Keeps the rows of a list in place. New rows appear, and deleted ones disappear, only when the user refreshes it.
  * `limit` is the number of rows shown. `isTruncated` means that the items are one page of a list that is sorted by key.
  * `growsFreely` means that nothing is below the list, so its first rows appear without a refresh.
+ * `compare` sorts the items. A row whose rank changes also waits for a refresh.
  * @template Item
  * @param {string} name @param {Item[]} items @param {(item: Item) => string} keyOf
- * @param {{limit?: number, isTruncated?: boolean, growsFreely?: boolean, keepsRows?: boolean}} [options]
+ * @param {ListOptions<Item>} [options]
  */
-export function stableList(name, items, keyOf, {limit = Infinity, isTruncated = false, growsFreely = false, keepsRows = false} = {}) {
-    const present = new Map(items.map((item) => [keyOf(item), item]));
+export function stableList(name, items, keyOf, {limit = Infinity, isTruncated = false, growsFreely = false, keepsRows = false, compare} = {}) {
+    const present = new Map((compare ? [...items].sort(compare) : items).map((item) => [keyOf(item), item]));
     const first = [...present].slice(0, limit);
     if (!lists.has(name) || (growsFreely && lists.get(name)?.size === 0)) lists.set(name, new Map(first));
     const shown = /** @type {Map<string, Item>} */ (lists.get(name));
-    const last = first.at(-1)?.[0] ?? '';
+    const last = items.slice(-1).map(keyOf)[0] ?? '';
     const rows = [...shown].map(([key, old]) => {
         const item = present.get(key);
         if (item) shown.set(key, item);
@@ -29,13 +35,17 @@ export function stableList(name, items, keyOf, {limit = Infinity, isTruncated = 
     });
     const fresh = first.filter(([key]) => !shown.has(key)).length;
     const renew = () => {
-        lists.delete(name);
+        resetList(name);
         redraw();
         focusHeading();
     };
-    const isDue = fresh > 0 || rows.some((row) => !row.isLive && !keepsRows);
+    const isUnsorted = compare && rows.some((row, i) => i > 0 && compare(rows[i - 1].item, row.item) > 0);
+    const isDue = fresh > 0 || isUnsorted || rows.some((row) => !row.isLive && !keepsRows);
     return {rows, fresh, button: isDue && h('button', {type: 'button', class: 'plain renew', onclick: renew}, fresh ? `${formatCount(fresh)} new` : 'Refresh')};
 }
+
+/** @param {string} name */
+export const resetList = (name) => lists.delete(name);
 
 export function resetLists() {
     lists.clear();

@@ -2,13 +2,15 @@
 
 import {authorHeaders, decodeHeader, encodeHeader, getBytes, pathOf, send} from './api.js';
 import {h} from './dom.js';
+import {indentJson, isJsonType} from './json.js';
 import {redraw} from './signals.js';
 import {formatSize} from './words.js';
 
 /**
  * `text` is null unless it encodes to the same bytes.
  * @typedef {{key: string, revision: number, createRevision: number, version: number, type: string, session: string, author: string,
- *     bytes: Uint8Array<ArrayBuffer>, text: string | null}} Value
+ *     identity: string, reason: string, bytes: Uint8Array<ArrayBuffer>, text: string | null}} Value
+ * @typedef {Value & {text: string}} TextValue
  */
 
 const plainMax = 65536;
@@ -30,7 +32,8 @@ export async function readValue(key, revision) {
         key, bytes, text: asText(bytes), type: decodeHeader(headers.get('Content-Type')), author: decodeHeader(headers.get('Gavel-Author')),
         // A compressing proxy turns the tag into a weak one.
         revision: Number(headers.get('ETag')?.replace(/\D/g, '')), version: Number(headers.get('Gavel-Version')), session: headers.get('Gavel-Session') ?? '',
-        createRevision: Number(headers.get('Gavel-Create-Revision')),
+        createRevision: Number(headers.get('Gavel-Create-Revision')), identity: decodeHeader(headers.get('Gavel-Identity')),
+        reason: decodeHeader(headers.get('Gavel-Reason')),
     };
 }
 
@@ -45,7 +48,10 @@ export async function putValue({key, type, bytes}, expected, reason, fields) {
     return (await send('PUT', pathOf('config', key), {}, {...fields, ...condition, ...authorHeaders(reason), 'Content-Type': encodeHeader(type)}, bytes)).version;
 }
 
-/** Only such a value is shown by default, compared and edited. @param {Value} value @returns {value is Value & {text: string}} */
+/** Deletes the key only if it still has this value. @param {Value} expected @param {string} reason @param {Record<string, string>} fields */
+export const deleteValue = ({key, revision}, reason, fields) => send('DELETE', pathOf('config', key), {}, {...fields, 'If-Match': `"${revision}"`, ...authorHeaders(reason)});
+
+/** Only such a value is shown by default, compared and edited. @param {Value} value @returns {value is TextValue} */
 export const isEditableText = (value) => value.text !== null && value.bytes.length <= plainMax;
 
 /** @param {Uint8Array} bytes */
@@ -54,19 +60,6 @@ const hexDump = (bytes) => Array.from({length: Math.ceil(bytes.length / 16)}, (_
     const digits = row.map((byte) => byte.toString(16).padStart(2, '0')).join(' ');
     return `${(i * 16).toString(16).padStart(4, '0')}  ${digits.padEnd(48)} ${row.map((byte) => byte > 31 && byte < 127 ? String.fromCharCode(byte) : '.').join('')}`;
 }).join('\n');
-
-/** Indents JSON without changing its tokens, which preserves numbers and duplicate members. @param {string} text */
-function indentJson(text) {
-    let depth = 0;
-    const newLine = () => `\n${'  '.repeat(Math.max(0, Math.min(depth, 16)))}`;
-    return text.replace(/"(?:[^"\\]|\\.)*"|\{ *\}|\[ *\]|[{}[\],:]|[ \t\r\n]+/g, (token) => {
-        if (token === '{' || token === '[') depth++;
-        if (token === '}' || token === ']') depth--;
-        if (token === '{' || token === '[' || token === ',') return token + newLine();
-        if (token === '}' || token === ']') return newLine() + token;
-        return token === ':' ? ': ' : token.trim();
-    });
-}
 
 /** The download uses a blob, because a link could not send the token. @param {Value} value */
 function download({key, bytes}) {
@@ -85,7 +78,7 @@ const opened = new Set();
 export function valueView(value) {
     const {key, text, type, bytes} = value;
     if (text !== null && bytes.length <= plainMax) {
-        const isIndented = /^application\/([^;]*\+)?json *(;|$)/i.test(type) && !text.trim().includes('\n') && text.length > 60;
+        const isIndented = isJsonType(type) && !text.trim().includes('\n') && text.length > 60;
         return h('div', null, preformatted(isIndented ? indentJson(text) : text),
             h('p', {class: 'quiet'}, isIndented ? 'Formatted for display; stored as one line.' : text === '' ? 'The value is empty.' : text.includes('\r\n') && 'The value contains CR LF line endings.'));
     }

@@ -91,11 +91,13 @@ function shellQuote(text) {
 }
 
 /**
- * Returns the words of a `gavel` command. Options without a value are omitted.
- * @param {string} verb @param {string} name @param {Record<string, string | number>} [options]
+ * Returns the words of a `gavel` command. Options that are empty or false are omitted.
+ * @param {string} verb @param {string | string[]} operands @param {Record<string, string | number | boolean>} [options]
  */
-export function gavelCommand(verb, name, options = {}) {
-    const flags = Object.entries(options).filter(([, value]) => value !== '').map(([option, value]) =>
-        `--${option}${String(value).startsWith('-') ? '=' : ' '}${shellQuote(String(value))}`);
-    return ['gavel', verb, ...name.startsWith('-') ? [...flags, '--', shellQuote(name)] : [shellQuote(name), ...flags]];
+export function gavelCommand(verb, operands, options = {}) {
+    const flags = Object.entries(options).filter(([, value]) => value !== '' && value !== false).map(([option, value]) =>
+        value === true ? `--${option}` : `--${option}${String(value).startsWith('-') ? '=' : ' '}${shellQuote(String(value))}`);
+    const texts = [operands].flat();
+    const words = texts.map(shellQuote);
+    return ['gavel', verb, ...texts.some((each) => each.startsWith('-')) ? [...flags, '--', ...words] : [...words, ...flags]];
 }

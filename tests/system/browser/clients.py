@@ -1,10 +1,13 @@
 """Acts as the other clients while a test looks at the web UI."""
 import json
+import os
+import subprocess
 from typing import Any
 from urllib.parse import quote
 
 from support.asking import ask, await_that
 from support.member import Member
+from support.run import Run
 
 
 def call(member: Member, method: str, target: str, body: object = None) -> Any:
@@ -35,6 +38,34 @@ def put(member: Member, key: str, value: bytes, kind: str = 'text/plain', author
     answer = member.ask('PUT', f'/v1/config/{quote(key)}', value, {'Content-Type': kind, **note})
     assert answer.ok, answer
     return int(answer.json()['revision'])
+
+
+def put_many(member: Member, values: dict[str, str]) -> None:
+    puts = [{'put': {'key': key, 'value': value}} for key, value in values.items()]
+    for start in range(0, len(puts), 125):
+        call(member, 'POST', 'transactions', {'then': puts[start:start + 125]})
+
+
+def populate(member: Member) -> list[str]:
+    """Creates 5,000 keys and 50 locks, which ten sessions hold. Returns the sessions.
+
+    Each of five services has 1,000 keys in one folder, whose sizes vary. Session N holds the locks whose
+    numbers end in N.
+    """
+    services = ['auth', 'billing', 'mail', 'search', 'web']
+    put_many(member, {f'prod/{service}/option-{number:03}': 'v' * (1 + number * 37 % 1000)
+                      for service in services for number in range(1000)})
+    sessions = [open_session(member, f'worker-{number}:{number}410') for number in range(10)]
+    for number in range(50):
+        hold(member, f'cron/{services[number // 10]}/job-{number:02}', sessions[number % 10])
+    return sessions
+
+
+def run_command(run: Run, member: Member, line: str) -> int:
+    """Runs a command that the web UI shows, and returns its exit code."""
+    environment = {'PATH': f'{run.programs}:{os.defpath}', 'GAVEL_ENDPOINTS': f'127.0.0.1:{member.port}'}
+    return subprocess.run(['bash', '-c', line], env=environment, stdin=subprocess.DEVNULL,
+                          timeout=60).returncode
 
 
 def value_of(member: Member, key: str) -> bytes:

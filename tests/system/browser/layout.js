@@ -1,4 +1,4 @@
-/* global document, getComputedStyle, innerWidth, window */
+/* global document, getComputedStyle, innerHeight, innerWidth, window */
 // This script runs in the page and reports faults of layout and contrast.
 
 /** @param {string} colour */
@@ -24,6 +24,8 @@ Object.assign(window, {faultsOfLooks() {
         const style = getComputedStyle(element);
         const [dark, light] = [luminance(style.color), luminance(backgroundOf(element))].sort((a, b) => a - b);
         if ((light + 0.05) / (dark + 0.05) < 4.5 || style.opacity !== '1') faults.push(`${called}: too little contrast`);
+        if (element.matches('dialog .acts button') && element.getBoundingClientRect().bottom > Math.min(innerHeight, element.closest('dialog')?.getBoundingClientRect().bottom ?? 0)) faults.push(`${called}: below the fold`);
+        if (element.matches('th, .missing td') && element.scrollWidth > element.clientWidth) faults.push(`${called}: does not fit`);
         const isTarget = element.matches('a, button, input') && !element.matches('h1 a');
         if (isTarget && innerWidth < 760 && Math.min(width, height) < 24) faults.push(`${called}: too small for a finger`);
     }

@@ -11,6 +11,7 @@ from selenium.webdriver.chrome.service import Service
 from support.asking import await_that
 from support.member import Member
 
+DESKTOP, PHONE = 1280, 390
 QUIET = ['--headless', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking',
          '--disable-component-update', '--disable-sync', '--disable-dev-shm-usage', '--no-proxy-server',
          '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1']
@@ -23,7 +24,7 @@ def program(name: str) -> str:
 
 
 class Tab:
-    def __init__(self, member: Member | None, port: int = 0) -> None:
+    def __init__(self, member: Member | None, port: int = 0, width: int = DESKTOP) -> None:
         self.origin = f'http://127.0.0.1:{port or member and member.port}'
         options: Any = ChromeOptions()
         options.binary_location = program('chromium')
@@ -32,7 +33,8 @@ class Tab:
         options.set_capability('goog:loggingPrefs', {'browser': 'ALL', 'performance': 'ALL'})
         self.driver: Any = Chrome(service=Service(program('chromedriver')), options=options)
         self.asked: list[tuple[str, str]] = []
-        self.resize(1280, 'light')
+        self.width = width
+        self.resize(width, 'light')
 
     def __enter__(self) -> 'Tab':
         return self
@@ -110,6 +112,23 @@ class Tab:
                     'document.activeElement.textContent === arguments[0]', label)
         self.type(Keys.ENTER)
 
+    def choose(self, label: str, group: str = 'body') -> None:
+        """Selects a radio button in the group. Tab reaches only one button, and arrows reach the others."""
+        self.enter(f'{group} [type=radio]')
+        self.type(Keys.SPACE)
+        if self.script('return document.activeElement.labels[0].textContent') != label:
+            self.type(Keys.ARROW_RIGHT)
+        assert self.script('return document.activeElement.labels[0].textContent') == label
+
+    def texts(self, selector: str) -> list[str]:
+        return list(self.script('return [...document.querySelectorAll(arguments[0])]'
+                                '.map((each) => each.textContent)', selector))
+
+    def search(self, text: str, *words: str) -> None:
+        self.enter('h1, a, button')
+        self.type('/', text, Keys.ENTER)
+        self.sees(f'Search results for {text}', *words, within='main')
+
     def focused(self) -> str:
         return str(self.script('const it = document.activeElement; return `${it.tagName} ${it.innerText}`'))
 
@@ -120,12 +139,13 @@ class Tab:
             'features': [{'name': 'prefers-color-scheme', 'value': scheme}]})
 
     def check_layout(self, name: str) -> None:
-        """Checks contrast, page width and the size of touch targets."""
+        """Checks contrast, page width, the size of touch targets, and the visibility of dialog buttons."""
         self.script(Path(__file__).with_name('layout.js').read_text())
-        for width, scheme in ((390, 'dark'), (390, 'light'), (1280, 'dark'), (1280, 'light')):
+        for width, scheme in ((PHONE, 'dark'), (PHONE, 'light'), (DESKTOP, 'dark'), (DESKTOP, 'light')):
             self.resize(width, scheme)
             if folder := os.environ.get('GAVEL_PICTURES'):
                 os.makedirs(folder, exist_ok=True)
                 self.driver.save_screenshot(f'{folder}/{name}-{width}-{scheme}.png')
             faults = self.script('return faultsOfLooks()')
             assert not faults, (name, width, scheme, faults)
+        self.resize(self.width, 'light')

@@ -1,4 +1,6 @@
 """Tests the editing of values, as docs/web-ui.md describes it."""
+import json
+
 from selenium.webdriver import Keys
 
 from support.cluster import Cluster
@@ -39,10 +41,11 @@ def test_an_edit_handles_a_schema_a_conflicting_write_and_a_rollback(run: Run) -
         tab.type_over(first.decode().replace('100', '250'))
         tab.press('Review changes')
         put(member, key, first.replace(b'100', b'120'), JSON, 'bob')
-        tab.sees('bob saved version 2 while you were editing', '"rate": 250', '"rate": 120')
+        tab.sees('bob saved version 2 while you were editing', '"rate": 250', '/rate conflict')
         assert tab.is_disabled('Save version 2')
         tab.check_layout('faster')
-        tab.press('Compare with version 2')
+        tab.choose('Yours')
+        tab.press('Merge with version 2')
         tab.enter('[name=reason]')
         tab.type('für die Spitzen', Keys.TAB, 'ada')
         tab.check_layout('change')
@@ -82,7 +85,8 @@ def test_a_draft_stays_when_the_version_in_the_address_turns_old(run: Run) -> No
         tab.sees('bob saved version 2 while you were editing')
         tab.type('ne')
         tab.check_layout('draft-beside-old')
-        tab.press('Compare with version 2')
+        tab.choose('Yours')
+        tab.press('Merge with version 2')
         tab.press('Save version 3')
         tab.sees('was saved as version 3')
         assert value_of(member, 'a') == b'mine'
@@ -221,4 +225,12 @@ def test_users_text_is_text_on_every_view(run: Run) -> None:
         tab.press(shown)
         arrives('key', f'</pre>{markup}U+001B[31mU+0007')
         tab.type('/', markup, Keys.ENTER)
-        arrives('search', 'Search results for')
+        arrives('search', 'Search results for', '1 matching lock', '1 matching key')
+        tab.press('Sessions')
+        arrives('sessions', '2 sessions')
+
+        put(member, 'json', b'{}', JSON)
+        tab.go('config/json', '{}')
+        tab.press('Edit…')
+        put(member, 'json', json.dumps({name: name}, ensure_ascii=False).encode(), JSON, name, name)
+        arrives('conflict', 'changed by them')

@@ -2,7 +2,7 @@
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from selenium.webdriver import ActionChains, Keys
+from selenium.webdriver import ActionChains
 
 from support.asking import await_that
 from support.cluster import Cluster
@@ -51,9 +51,9 @@ def test_of_100000_locks_it_shows_a_page_and_finds_any(run: Run) -> None:
         tab.sees('10 locks', 'job/077779')
         assert tab.focused().startswith('INPUT')
         tab.type('x')
-        tab.sees('No readable locks begin with job/07777x')
-        tab.enter('h1, nav a')
-        tab.type('/', 'job/054321', Keys.ENTER)
+        tab.sees('No locks begin with job/07777x')
+        tab.search('job/054321', 'Only the first 10\u202f000 locks', '1 matching lock')
+        tab.press('job/054321')
         tab.sees('Held by worker-54000')
 
 

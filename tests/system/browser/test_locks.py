@@ -4,13 +4,14 @@ import re
 import signal
 import subprocess
 
+import pytest
 from selenium.webdriver import Keys
 
 from support.asking import await_that
 from support.cluster import Cluster
 from support.run import Run
-from system.browser.clients import call, hold, open_session, put, wait_for
-from system.browser.tab import Tab
+from system.browser.clients import call, hold, open_session, populate, put, wait_for
+from system.browser.tab import DESKTOP, PHONE, Tab
 
 
 def test_a_new_cluster_says_what_to_type_and_follows(run: Run) -> None:
@@ -43,14 +44,16 @@ def test_a_hanging_lock_is_found_and_released_by_force(run: Run) -> None:
         assert tab.focused() == 'H1 deploy/web'
         tab.check_layout('lock')
         tab.press('Force release…')
+        tab.choose('Release immediately')
         tab.sees('may keep running', 'TERM, then KILL', 'build-2:2410 acquires the lock', within='dialog')
         tab.type(Keys.ESCAPE)
         await_that('the focus returns', lambda: tab.focused() == 'BUTTON Force release…')
         tab.type(Keys.ENTER, "it's off + gone")
+        tab.choose('Release immediately')
         tab.sees(f"gavel locks break deploy/web --token {token} --session {holder} --reason 'it'\\''s off")
         tab.check_layout('release')
         assert not tab.writes()
-        tab.press('Release from build-7:7410')
+        tab.press('Release now')
         tab.sees('The lock was released from build-7:7410', 'Held by build-2:2410', "it's off + gone",
                  'Was held by build-7:7410')
         assert call(member, 'GET', 'locks/deploy/web')['holders'][0]['session'] == first
@@ -58,12 +61,38 @@ def test_a_hanging_lock_is_found_and_released_by_force(run: Run) -> None:
         tab.press('Force release…')
         call(member, 'DELETE', f'sessions/{first}')
         tab.sees('build-2:2410 no longer holds the lock', within='dialog')
-        assert tab.is_disabled('Release from build-2:2410') and tab.writes() == ['DELETE']
+        assert tab.is_disabled('Ask to release') and tab.writes() == ['DELETE']
         tab.go(f'locks/deploy/web?token={token}', 'which no current holder has')
         tab.go(f'sessions/{standby}', 'Locks held', 'deploy/web', 'leader/scheduler')
         tab.check_layout('session')
         call(member, 'DELETE', f'sessions/{standby}')
         tab.sees('It may have expired or been closed')
+
+
+@pytest.mark.parametrize('width', [DESKTOP, PHONE])
+def test_a_forced_release_asks_the_holder_first_by_default(run: Run, width: int) -> None:
+    with Cluster(run, 1) as cluster, Tab(cluster.members[0], width=width) as tab:
+        cluster.start()
+        member, lock = cluster.members[0], 'cron/billing/job-13'
+        holder, waiter = populate(member)[3:5]
+        wait_for(member, lock, waiter)
+        tab.go(f'locks/{lock}', 'Held by worker-3:3410', '1 waiter')
+        tab.press('Force release…')
+        tab.type('it hangs', Keys.TAB, 'ada')
+        tab.sees(f'gavel locks break {lock} --ask-first --token', 'including 4 other locks', within='dialog')
+        tab.check_layout('ask-first')
+        tab.press('Ask to release')
+        tab.sees('was asked to release', 'Asked to release its locks (ada: it hangs)', 'session expires in')
+        tab.check_layout('asked')
+        asked, = call(member, 'GET', f'locks/{lock}')['holders']
+        assert (asked['session'], asked['asked_to_let_go']['reason']) == (holder, 'it hangs')
+
+        tab.press('Force release…')
+        tab.type('it does not react')
+        tab.sees('has already been asked', within='dialog')
+        assert '--ask-first' not in tab.text('dialog')
+        tab.press('Release now')
+        tab.sees('Held by worker-4:4410')
 
 
 def test_shared_holders_stay_listed_and_a_lock_delay_is_shown(run: Run) -> None:
@@ -75,10 +104,11 @@ def test_shared_holders_stay_listed_and_a_lock_delay_is_shown(run: Run) -> None:
             call(member, 'PUT', 'locks/shared', {'session': session, 'mode': 'shared'})
         tab.go('locks/shared', 'Holders')
         tab.press('Force release…')
+        tab.choose('Release immediately')
         tab.sees('The other holders keep the lock')
         call(member, 'DELETE', f'sessions/{bob}')
         tab.sees('The holders or the queue have changed', 'Has released the lock.')
-        assert tab.is_disabled('Release from ann') and 'bob' in tab.text('.gone')
+        assert tab.is_disabled('Release now') and 'bob' in tab.text('.gone')
 
         brief = call(member, 'POST', 'sessions', {'ttl': '2s', 'lock_delay': '60s'})['id']
         hold(member, 'delayed', brief)
@@ -95,6 +125,7 @@ def test_a_holder_without_keep_alives_is_shown_without_a_request(run: Run) -> No
                 tab.go('locks/job', 'program head', 'Session renewed', f'PID {holder.pid} on')
                 assert '4711' not in tab.text('.said')
                 tab.press('Force release…')
+                tab.choose('Release immediately')
                 tab.sees('Its session is closed when its last lock is released', within='dialog')
                 tab.type(Keys.ESCAPE)
                 os.kill(holder.pid, signal.SIGSTOP)
@@ -103,6 +134,7 @@ def test_a_holder_without_keep_alives_is_shown_without_a_request(run: Run) -> No
                 tab.sees('No keep-alive for')
                 assert len(tab.requests()) == before
                 tab.sees('The lock is free.', 'released: the session expired')
+                assert not tab.texts('main dt')
             finally:
                 os.kill(holder.pid, signal.SIGCONT)
 

@@ -18,6 +18,7 @@ def test_a_killed_member_is_replaced_step_by_step(run: Run) -> None:
         cluster.members.remove(lost)
         tab.sees('n3 is unreachable. The cluster is available, but cannot tolerate another failure.',
                  'n1 cannot reach this member')
+        assert 'member rm' not in tab.text('.findings li:has(a[href*="members/n3"])')
         tab.check_layout('missing')
         tab.press('Replace n3')
         tab.sees('Unreachable for',
@@ -79,8 +80,9 @@ def test_without_a_majority_nothing_can_be_pressed(run: Run) -> None:
         tab.check_layout('no-majority')
         tab.go('locks/l', 'Held by holder', 'cannot reach a leader')
         assert tab.is_disabled('Force release…')
+        tab.go('sessions', 'holder', '1 session')
         tab.go('config/a', 'kept', 'No leader is reachable')
-        assert tab.is_disabled('Edit…')
+        assert tab.is_disabled('Edit…') and tab.is_disabled('Delete…')
         cluster.start()
         await_that('it can be pressed', lambda: not tab.is_disabled('Edit…'))
 

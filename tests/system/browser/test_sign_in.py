@@ -64,6 +64,40 @@ def test_the_web_ui_shows_what_a_token_may_see_and_do(run: Run) -> None:
         assert 'bye' not in tab.text()
 
 
+def test_a_view_says_when_rights_hide_a_part_of_it(run: Run) -> None:
+    with AccessCluster(run, 1) as cluster, Tab(cluster.members[0]) as tab:
+        cluster.deny_by_default()
+        deployer = cluster.enrol('deployer', {'config': 'deploy/', 'allow': ['read']},
+                                 {'locks': 'deploy/', 'allow': ['read', 'acquire']})
+        for name in ('deploy/web', 'cron/web'):
+            cluster.root.call('PUT', f'config/{name}', 'hello')
+            cluster.root.call('PUT', f'locks/{name}?ttl=10m')
+        tab.go('', 'Authentication required')
+        sign_in(tab, deployer.token)
+        tab.sees('No locks that you may read have waiters.')
+        assert len(tab.texts('.partial')) == 2
+        tab.check_layout('partial')
+        for place, words, notices in (('locks', '1 lock', 1), ('locks?prefix=deploy/', '1 lock', 0),
+                                      ('config', '1 name', 1), ('config/deploy/', '1 name', 0),
+                                      ('sessions', 'You have no sessions', 1),
+                                      ('find/web', '1 matching key', 2)):
+            tab.go('members', 'no read permission on members')
+            tab.go(place, words)
+            assert len(tab.texts('.partial')) == notices and 'cron' not in tab.text(), place
+
+        tab.go('config/deploy/web', 'hello')
+        assert 'Delete…' not in tab.text()
+        tab.go('new/deploy/x', 'New key')
+        tab.press('Continue')
+        tab.sees('deployer has no write permission on this key')
+
+        tab.go('', 'Partial view')
+        cluster.allow('deployer', {'config': '', 'allow': ['read']}, {'locks': '', 'allow': ['read']},
+                      {'members': 'read'})
+        tab.sees('No locks have waiters.')
+        tab.misses('Partial view')
+
+
 def test_access_control_may_come_while_the_page_is_open(run: Run) -> None:
     with AccessCluster(run) as cluster, Tab(cluster.members[0]) as tab:
         cluster.start()

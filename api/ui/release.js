@@ -1,0 +1,98 @@
+// This module has the dialog of a forced release. By default it asks the holder first, so two clients never use the lock at once.
+
+import {author, pathOf, send} from './api.js';
+import {confirmAction} from './dialog.js';
+import {h} from './dom.js';
+import {boldClientName, clientName} from './parts.js';
+import {formatDuration, formatList, formatTime, gavelCommand, parseDuration, pluralise} from './words.js';
+
+/** @import {Action} from './dialog.js' */
+/** @import {Child, Holder, Lock, Session} from './shapes.js' */
+
+/** @param {Holder} holder */
+export const grantOf = (holder) => `${holder.token} ${holder.session}`;
+
+/** @param {Lock} lock */
+function nextHolderText({queue: [next], holder_count, delay}) {
+    if (!next && holder_count > 1) return 'There are no waiters. The other holders keep the lock.';
+    if (!next) return delay ? `There are no waiters. Another holder expired, so a lock delay applies until ${formatTime(delay.until)}.` : 'There are no waiters, so the lock becomes free.';
+    if (holder_count > 1 || delay) return [boldClientName(next), ' is first in the queue, and acquires the lock as soon as it is available.'];
+    return [boldClientName(next), ' acquires the lock immediately, unless it is also waiting for other locks.'];
+}
+
+/** Returns the state on which the effects of a release depend. @param {Lock} lock */
+const releaseContext = (lock) => [lock.queue[0]?.session, lock.holder_count > 1, Boolean(lock.delay)].join();
+
+/** @param {Session | null | undefined} session */
+function sessionEffectText(session) {
+    if (session && !session.ends_with_locks) return '';
+    return `${session ? 'Its session is closed' : 'A session that was opened only for its locks is closed'} when its last lock is released, which deletes the session’s ephemeral keys.`;
+}
+
+/** @param {Lock} lock @param {Holder} holder */
+const sharesToken = (lock, holder) => lock.holders.filter((each) => each.token === holder.token).length > 1;
+
+/** Returns what both methods have in common. @param {Lock} lock @param {Holder} holder @param {boolean} asksFirst @param {() => Child} outcome */
+function releaseAction(lock, holder, asksFirst, outcome) {
+    const {token, session} = holder;
+    return {
+        title: `Force release of ${lock.name} from ${clientName(holder)}?`,
+        needsReason: true,
+        commandFor: (/** @type {string} */ reason) => gavelCommand('locks break', lock.name, {'ask-first': asksFirst, token, session, reason: reason || 'REASON'}),
+        outdated(/** @type {{lock: Lock}} */ {lock: present}) {
+            if (!present.holders.some((each) => grantOf(each) === grantOf(holder))) return `${clientName(holder)} no longer holds the lock.`;
+            const isSame = releaseContext(present) === releaseContext(lock) && sharesToken(present, holder) === sharesToken(lock, holder);
+            return isSame ? '' : 'The holders or the queue have changed. Close this dialog and review the lock again.';
+        },
+        /** @param {string} reason @param {Record<string, string>} headers */
+        async execute(reason, headers) {
+            await send('DELETE', pathOf('locks', lock.name), {force: true, ask_first: asksFirst || undefined, token, session, reason, author: author.get() || undefined}, headers);
+            return outcome();
+        },
+    };
+}
+
+/** @param {Session | null | undefined} session */
+function sessionLossText(session) {
+    if (!session || session.isPartial) return 'It loses its whole session, including any other locks, waits and ephemeral keys.';
+    const counts = Object.entries({'other lock': session.held_count - 1, wait: session.waiting_count, 'ephemeral key': session.keys});
+    const losses = counts.filter(([, count]) => count > 0).map(([noun, count]) => pluralise(count, noun));
+    return losses.length ? `It loses its whole session, including ${formatList(losses)}.` : 'It loses its session, which holds nothing else.';
+}
+
+/** @param {Lock} lock @param {Holder} holder @param {Session | null | undefined} session @returns {Action} */
+function askFirst(lock, holder, session) {
+    const ttl = parseDuration(session?.ttl ?? '');
+    return {
+        ...releaseAction(lock, holder, true, () => [boldClientName(holder), ' was asked to release the lock. It keeps the lock until it does so or its session expires.']),
+        choice: 'Ask the holder first',
+        button: 'Ask to release',
+        effects: [
+            [boldClientName(holder), ` is told to stop at its next keep-alive. It keeps the lock until it releases it or its session expires${ttl ? ` (TTL ${formatDuration(ttl)})` : ''}, so the next holder does not overlap with it.`],
+            sessionLossText(session),
+            lock.queue[0] && [boldClientName(lock.queue[0]), ' is first in the queue.'],
+            'This cannot be undone.'],
+    };
+}
+
+/** @param {Lock} lock @param {Holder} holder @param {Session | null | undefined} session @returns {Action} */
+const releaseNow = (lock, holder, session) => ({
+    ...releaseAction(lock, holder, false, () => ['The lock was released from ', boldClientName(holder), '.']),
+    choice: 'Release immediately',
+    button: 'Release now',
+    effects: [
+        holder.asked_to_let_go && 'The holder has already been asked to release the lock. It is safer to wait until it does so or its session expires.',
+        [boldClientName(holder), ' loses the lock immediately. ', h('b', null, 'Its process may keep running'), ': stop it first if you can.'],
+        'When it detects the loss, gavel lock by default sends its command TERM, then KILL.',
+        sessionEffectText(session),
+        nextHolderText(lock),
+        sharesToken(lock, holder) ? `Other holders share fencing token ${holder.token}, so writes that give only this token are still accepted.`
+            : `Fencing token ${holder.token} becomes invalid. Both clients can write to any resource that does not check fencing tokens.`,
+        'This cannot be undone.'],
+});
+
+/** @param {Lock} lock @param {Holder} holder @param {Session | null | undefined} session This is missing if the caller may not read it. */
+export function confirmForceRelease(lock, holder, session) {
+    const methods = holder.asked_to_let_go ? [releaseNow] : [askFirst, releaseNow];
+    confirmAction(...methods.map((method) => method(lock, holder, session)));
+}
