@@ -14,13 +14,14 @@ from .errors import GavelError
 # Credentials that have worked are tried for this long after a 401, because a renewal may be in progress.
 RENEWAL_TIME = 3.0
 _BEGIN = re.compile(r'(?:^|(?<=-----)|(?<=\r))[ \t\ufeff]*-----BEGIN ([^-\r\n]+)-----', re.M)
-_SECRET = re.compile(r'-----BEGIN|gavel_[0-9a-f]{16}_[0-9a-f]')
+_TOKEN = re.compile(r'gavel_[0-9a-f]{16}_[0-9a-f]{32,128}', re.I)
+_NO_TOKEN = 'must contain exactly one token of the form gavel_ID_SECRET'
 # OpenSSL gives the second reason if the key has another type than the certificate.
 _MISMATCHES = ('KEY_VALUES_MISMATCH', 'NO_CERTIFICATE_ASSIGNED')
 
 
 def _bad_file(path: str, cause: str) -> GavelError:
-    if _SECRET.search(path):
+    if '-----BEGIN' in path or _TOKEN.search(path):
         return GavelError('bad-file', 'expected the path of a credential file, not its content')
     return GavelError('bad-file', f'{path} {cause}')
 
@@ -96,12 +97,16 @@ class Credentials:
         self._rejection: tuple[object, float] | None = None  # This says what is rejected, and since when.
 
     def token(self) -> str | None:
+        """Another text than a token is also sent, because a proxy or an open cluster may accept it."""
         if self.token_file:
             try:
-                token = _read_text(self.token_file).strip()
-                if not (token.isascii() and token.isprintable()):
-                    raise _bad_file(self.token_file, 'must contain only an access token, on one line')
-                self._token = token
+                text = _read_text(self.token_file).strip()
+                if _TOKEN.fullmatch(text):
+                    self._token = text.lower()
+                elif text.isascii() and text.isprintable() and not _TOKEN.fullmatch(self._token or ''):
+                    self._token = text
+                else:
+                    raise _bad_file(self.token_file, _NO_TOKEN)
             except GavelError:
                 if not self._token:
                     raise
@@ -110,10 +115,10 @@ class Credentials:
     def tls(self) -> ssl.SSLContext:
         """Reads the files, and returns the same context as before unless they have changed."""
         try:
-            key = self._key_file()
-            texts = {path: _read_text(path) for path in (self._ca, self._cert, key) if path}
+            keys = self._key_files()
+            texts = {path: _read_text(path) for path in (self._ca, self._cert, *keys) if path}
             if not self._tls or self._tls[0] != texts:
-                self._tls = texts, self._context(texts, key)
+                self._tls = texts, self._context(texts, keys)
         except GavelError:
             if not self._tls:
                 raise
@@ -130,20 +135,25 @@ class Credentials:
         return next((each for each in (self.token(), self._accepted_token) if each != rejected), None)
 
     def may_be_in_renewal(self) -> bool:
-        """Records a 401, and returns whether the request should be retried."""
+        """Records a 401, and returns whether the request should be retried. Raises if a file is at fault."""
+        if self.token_file and not _TOKEN.fullmatch(self._token or ''):
+            raise _bad_file(self.token_file, _NO_TOKEN)
         current, rejection = (self._token, self._tls), self._rejection
         if not rejection or rejection[0] != current:
             rejection = self._rejection = current, time.monotonic()
         has_files = bool(self.token_file or self._cert)
         return has_files and self._has_worked and time.monotonic() < rejection[1] + RENEWAL_TIME
 
-    def _key_file(self) -> str | None:
-        if self._cert_key or not self._cert:
-            return self._cert_key if self._cert else None
+    def _key_files(self) -> list[str]:
+        """Returns the files that may contain the key, in the order in which to try them."""
+        if not self._cert:
+            return []
+        if self._cert_key:
+            return [self._cert_key]
         beside = str(Path(self._cert).with_suffix('.key'))
-        return beside if os.path.exists(beside) else self._cert
+        return [beside, self._cert] if os.path.exists(beside) else [self._cert]
 
-    def _context(self, texts: dict[str, str], key: str | None) -> ssl.SSLContext:
+    def _context(self, texts: dict[str, str], keys: list[str]) -> ssl.SSLContext:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT) if self._ca else ssl.create_default_context()
         context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
         if self._ca:
@@ -152,14 +162,24 @@ class Credentials:
                     context.load_verify_locations(path)
             except OSError as error:
                 raise _bad_file(self._ca, f'cannot be used: {error}') from None
-        if self._cert and key:
-            chain = _pem_blocks(self._cert, texts[self._cert], 'CERTIFICATE')
-            secret = _pem_blocks(key, texts[key], 'PRIVATE KEY')
-            try:
-                with _as_file(chain, self._cert) as chain_path, _as_file(secret, key) as key_path:
-                    context.load_cert_chain(chain_path, key_path, password='')
-            except OSError as error:
-                is_mismatch = getattr(error, 'reason', '') in _MISMATCHES
-                raise _bad_file(self._cert, f'does not match the key in {key}' if is_mismatch
-                                else f'cannot be used with the key in {key}: {error}') from None
+        if self._cert:
+            _load_key_pair(context, self._cert, keys, texts)
         return context
+
+
+def _load_key_pair(context: ssl.SSLContext, cert: str, keys: list[str], texts: dict[str, str]) -> None:
+    """Uses the first key that matches the certificate. If none does, raises the error of the first."""
+    chain = _pem_blocks(cert, texts[cert], 'CERTIFICATE')
+    failures = []
+    for key in keys:
+        try:
+            secret = _pem_blocks(key, texts[key], 'PRIVATE KEY')
+            with _as_file(chain, cert) as chain_path, _as_file(secret, key) as key_path:
+                return context.load_cert_chain(chain_path, key_path, password='')
+        except GavelError as error:
+            failures.append(error)
+        except OSError as error:
+            is_mismatch = getattr(error, 'reason', '') in _MISMATCHES
+            failures.append(_bad_file(cert, f'does not match the key in {key}' if is_mismatch
+                                      else f'cannot be used with the key in {key}: {error}'))
+    raise failures[0]
