@@ -1,4 +1,5 @@
 """AsyncGavel serves many waiting tasks with a few threads and a bounded number of connections."""
+import signal
 import textwrap
 
 import pytest
@@ -119,3 +120,29 @@ def test_more_caches_than_connections_stay_ready(run: Run) -> None:
                 await asyncio.gather(*(cache.wait_for(revision, 4) for cache in caches))
             assert not states and {cache.state for cache in caches} == {'ready'}
         ''')
+
+
+def test_6_waiters_without_a_connection_keep_their_order_when_their_member_freezes(run: Run) -> None:
+    main = textwrap.dedent('''
+        async def main():
+            served = []
+            async def wait():
+                async with gavel.lock('deploy', ttl=9) as lock:
+                    served.append(lock.session.id)
+            holder = await gavel.acquire('deploy', ttl=9)
+            waiters = [asyncio.create_task(wait()) for _ in range(60)]
+            await until_queued(60)
+            order = [each.session for each in (await gavel.inspect_lock('deploy')).waiters]
+            print('queued')
+            await until(lambda: gavel.get('frozen'))
+            await gavel.acquire('control', ttl=9, hold_at_most=0)
+            await gavel.acquire('control')  # A whole TTL has passed.
+            assert await holder.release()
+            await asyncio.gather(*waiters)
+            assert served == order
+        ''')
+    source = f'FILES = 128{main}{HELPERS}'
+    with setup_for(run, 'python') as setup, program(setup, source, seconds=90) as tasks:
+        assert tasks.stdout and tasks.stdout.readline() == 'queued\n'
+        setup.cluster.members[0].send(signal.SIGSTOP)
+        setup.write({'frozen': ''})
