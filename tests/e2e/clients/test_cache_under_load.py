@@ -29,8 +29,8 @@ pytestmark = pytest.mark.unsanitized('it measures how soon a cache becomes stale
 KEYS = 5000
 BUSY_KEY = 'app/busy'
 MAX_LAG_S = 5
-# A cache that stayed with a frozen member would exceed the lag.
-FREEZE_S = MAX_LAG_S + 1
+# A cache that stays with a frozen member must exceed the lag, although the writers also lose up to 3 s.
+FREEZE_S = MAX_LAG_S + 4
 SAMPLE_EVERY_S = 0.25
 
 Values = dict[str, str | None]
@@ -176,7 +176,7 @@ def test_every_cache_equals_the_cluster_at_its_revision_and_says_when_it_is_stal
             with repeating([(each.sample, SAMPLE_EVERY_S) for each in services]):
                 # A client moves to the next member after a failure, so the faults follow the caches.
                 faults = zip(itertools.cycle(cluster.members), itertools.cycle([Member.kill, freeze]))
-                end = time.monotonic() + max(run.seconds, 2 * FREEZE_S + 2)
+                end = time.monotonic() + max(run.seconds, 2 * FREEZE_S)
                 while time.monotonic() < end:
                     member, fault = next(faults)
                     fault(member)
