@@ -136,8 +136,8 @@ void write_member(Samples& samples, const core::Status& status) {
                 "Unreclaimable memory that counts towards gavel_memory_limit_bytes, in bytes.",
                 status.memory_used_bytes);
     samples.one("gavel_history_floor", "gauge",
-                "Revision after which changes are retained for watches. A watch cannot resume from "
-                "an earlier revision.",
+                "Revision after which all changes are retained for watches. A watch of a quiet "
+                "prefix can resume from an earlier one.",
                 status.history_floor);
     samples.one("gavel_idempotency_keys", "gauge",
                 "Number of plain (not sequenced) idempotency keys that the cluster retains.",
@@ -151,7 +151,8 @@ void write_member(Samples& samples, const core::Status& status) {
                 "Size of the key history as counted towards its limit, in bytes.",
                 status.version_bytes);
     samples.one("gavel_versions_floor", "gauge",
-                "Oldest revision at which keys can still be listed from the key history.",
+                "Revision from which the key history has every deletion. A quiet prefix can be "
+                "listed at an earlier one.",
                 status.versions_floor);
     samples.one("gavel_alarms", "gauge", "Total number of active alarms on this member.",
                 status.alarms.size());

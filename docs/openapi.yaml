@@ -831,7 +831,7 @@ paths:
       operationId: eraseHistory
       x-needs: Administrator rights.
       summary: Erase all previous values of a key.
-      description: Afterwards, watches cannot resume from a position before the last erased value.
+      description: Afterwards, watches of the key (below format level 8, all watches) cannot resume from a position before the last erased value.
       parameters:
         - name: key
           in: query
@@ -4157,7 +4157,7 @@ components:
         history_floor: {$ref: '#/components/schemas/Revision'}
         versions: {description: The number of old values and deletions in the key history., type: integer}
         version_bytes: {type: integer}
-        versions_floor: {description: The oldest revision at which keys can be listed., allOf: [{$ref: '#/components/schemas/Revision'}]}
+        versions_floor: {description: The oldest revision at which all prefixes can be listed., allOf: [{$ref: '#/components/schemas/Revision'}]}
         elections: {type: integer}
         tls:
           description: Present only if the member uses TLS on at least one port.

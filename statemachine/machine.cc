@@ -752,6 +752,9 @@ void Machine::pin_list(std::string_view prefix) const { impl_->pins_.pin(prefix,
 bool Machine::renew_list_pin(std::string_view prefix, Revision revision) const {
     return impl_->pins_.renew(prefix, revision);
 }
+void Machine::release_list_pin(std::string_view prefix, Revision revision) const {
+    impl_->pins_.release(prefix, revision);
+}
 KeysAt Machine::pinned_keys(std::string_view pinned, std::string_view prefix,
                             std::string_view after, std::size_t limit, Revision revision) const {
     return impl_->timeline_.list_pinned(impl_->pins_, pinned, prefix, after, limit, revision);
@@ -772,7 +775,7 @@ std::optional<TimeMs> Machine::next_key_expiry() const {
 std::size_t Machine::version_count() const { return impl_->versions_.size(); }
 std::uint64_t Machine::version_bytes() const { return impl_->versions_.bytes(); }
 std::size_t Machine::count_oldest_versions(std::uint64_t bytes) const {
-    return impl_->versions_.count_oldest(bytes);
+    return impl_->versions_.count_to_shed(bytes, globals().level);
 }
 
 std::vector<Ptr<Schema>> Machine::schemas() const { return impl_->schemas_.all(); }

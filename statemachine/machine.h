@@ -156,6 +156,7 @@ public:
     void pin_list(std::string_view prefix) const;
     // Returns false if there is no such pin.
     bool renew_list_pin(std::string_view prefix, Revision revision) const;
+    void release_list_pin(std::string_view prefix, Revision revision) const;
     // Like keys_at(), for a prefix within the pin that was just renewed. It never fails.
     KeysAt pinned_keys(std::string_view pinned, std::string_view prefix, std::string_view after,
                        std::size_t limit, Revision revision) const;
@@ -169,7 +170,7 @@ public:
     std::optional<TimeMs> next_key_expiry() const;
     std::size_t version_count() const;
     std::uint64_t version_bytes() const;
-    // How many of the oldest versions it takes to free this many of version_bytes().
+    // About how many versions have to be shed to free this many of version_bytes().
     std::size_t count_oldest_versions(std::uint64_t bytes) const;
     // By prefix.
     std::vector<Ptr<Schema>> schemas() const;

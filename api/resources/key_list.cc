@@ -17,6 +17,7 @@ struct ListAsked {
     std::string prefix{};
     PageAt page{};
     bool keys_only{};
+    bool has_cursor{};
 };
 
 struct Listed {
@@ -48,7 +49,8 @@ Result<ListAsked, Problem> parse_list(const Call& call) {
         return bad_parameter("revision", "must match the revision of the cursor");
     }
     if (!page->revision) page->revision = *revision;
-    return ListAsked{*std::move(prefix), *std::move(page), *keys_only};
+    return ListAsked{*std::move(prefix), *std::move(page), *keys_only,
+                     call.parameters.find("cursor") != nullptr};
 }
 
 KeysAt keys_of_range(const Machine& state, const statemachine::NameRange& range,
@@ -105,7 +107,8 @@ Listed take_listed(const Machine& state, const ListAsked& asked,
                   .keys_only = asked.keys_only};
     const auto scope = rights.scope(Realm::config, verb::read, asked.prefix);
     listed.is_partial = !rights.allows_all(Realm::config, verb::read, asked.prefix);
-    const bool is_pinned = state.renew_list_pin(asked.prefix, listed.revision);
+    // A pinned list needs no `history` right. Its values were current at most ten minutes ago.
+    const bool is_pinned = asked.has_cursor && state.renew_list_pin(asked.prefix, listed.revision);
     if (!is_pinned && listed.revision < state.globals().history_floor) {
         listed.history_floor = state.globals().history_floor;
         listed.denied = lack_of_history(rights, scope);
@@ -125,9 +128,11 @@ Listed take_listed(const Machine& state, const ListAsked& asked,
         page.forgotten = std::move(part.forgotten);
         if (page.more || page.forgotten) break;
     }
-    // Rendering ends a page early if it grows too large. JSON may take six bytes for one.
-    const bool may_continue = page.more || listed.bytes() >= page_bytes_max / 6;
-    if (may_continue && listed.revision == listed.applied) state.pin_list(asked.prefix);
+    // Rendering ends a page early if it grows too large, and encoding makes values larger.
+    const bool may_continue = page.more || listed.bytes() >= page_bytes_max / 2;
+    if (is_pinned && !may_continue) state.release_list_pin(asked.prefix, listed.revision);
+    if (!is_pinned && may_continue && listed.revision == listed.applied)
+        state.pin_list(asked.prefix);
     return listed;
 }
 
@@ -171,8 +176,7 @@ void list_keys(const CallPtr& call) {
     if (!asked) return respond(call, asked.error());
     const auto options = read_options(*call);
     if (!options) return respond(call, options.error());
-    const bool goes_on = call->parameters.find("cursor") != nullptr;
-    const Revision cursor = goes_on ? *asked->page.revision : 0;
+    const Revision cursor = asked->has_cursor ? *asked->page.revision : 0;
     statemachine::Permissions needs{{statemachine::Permission::Kind::some,
                                      statemachine::Realm::config, statemachine::verb::read,
                                      asked->prefix}};

@@ -45,6 +45,7 @@ struct WatchRequest {
     std::shared_ptr<void> place{};  // Of a stream, among the bounded number of them.
     bool begins_anew{};             // It resumed too late, and is to get the snapshot after all.
     bool is_linearizable{};         // A poll that must see every write completed before it.
+    bool is_confirmed{};            // Its first read was linearizable, so later ones need not be.
     std::optional<milliseconds> heartbeat{};
 
     Revision revision() const { return since ? since->revision : 0; }
@@ -333,6 +334,7 @@ void search_for_poll(const CallPtr& call, const WatchRequest& asked, const Start
     if (!start.piece.is_last) {
         WatchRequest rest = asked;
         rest.since = position;
+        rest.is_confirmed = true;
         return ask(call, std::move(rest));
     }
     const auto left = left_until(asked.wait_end);
@@ -417,8 +419,8 @@ void ask_now(const CallPtr& call, const WatchRequest& asked) {
     const bool counts = asked.since && !asked.since->contradicts(gateway.history_id());
     const core::ReadOptions options{
         // What is there is to be what is there now; who resumes has seen it.
-        .stale =
-            !asked.is_linearizable && (asked.snapshot == nullptr || (counts && !asked.begins_anew)),
+        .stale = (!asked.is_linearizable || asked.is_confirmed) &&
+                 (asked.snapshot == nullptr || (counts && !asked.begins_anew)),
         // A poll may wait for minutes. It does so in the hub, where it leaves with its client.
         .min_revision = counts && !asked.wait ? asked.revision() : 0,
         .timeout = asked.wait && !asked.is_linearizable ? left_until(asked.wait_end)

@@ -35,9 +35,12 @@ bool goes_before(const Versions::Turn& one, const Versions::Turn& other) {
     return std::tie(one.record->key, one.revision) < std::tie(other.record->key, other.revision);
 }
 
-FairShare::Item item_of(const Versions::Turn& turn) {
-    return {
-        .age = turn.over, .name = turn.record->key, .serial = turn.revision, .weight = turn.bytes};
+FairShare::Item share_item_of(const Versions::Turn& turn) {
+    return {.age = turn.over,
+            .name = turn.record->key,
+            .serial = turn.revision,
+            .weight = turn.bytes,
+            .category = FairShare::category_of({Subject::Kind::key, turn.record->key})};
 }
 
 // It was deleted and put again at once, or not there before. `deleted` is the revision of the
@@ -163,13 +166,15 @@ void Versions::make_room(Step& step) {
     }
 }
 
-std::size_t Versions::count_oldest(std::uint64_t bytes) const {
+std::size_t Versions::count_to_shed(std::uint64_t bytes, FormatLevel level) {
     std::size_t count = 0;
     std::uint64_t freed = 0;
     for (auto turn = turns_.begin(); turn != turns_.end() && freed < bytes; ++turn, ++count) {
         freed += turn->bytes;
     }
-    return count;
+    if (level < fair_history_level || !newest_older_) return count;
+    // The heaviest prefix goes first, and its pieces may be much larger than the oldest ones.
+    return std::min<std::size_t>(count, bytes / older_.victims().items.front().weight + 1);
 }
 
 void Versions::trim(Step& step) {
@@ -179,18 +184,18 @@ void Versions::trim(Step& step) {
 
 // The boundary moves both ways, so that it depends only on the pieces, as it does after a load.
 void Versions::move_boundary() {
-    const std::uint64_t newest_bytes_max = limits_.version_bytes / 4;
+    const std::uint64_t newest_bytes_max = bytes_ / 4;
     while (bytes_ - older_.weight() > newest_bytes_max) {
         const auto turn = newest_older_ ? std::next(*newest_older_) : turns_.begin();
         turn->is_older = true;
-        older_.add(item_of(*turn));
+        older_.add(share_item_of(*turn));
         newest_older_ = turn;
     }
     while (newest_older_ &&
            bytes_ - older_.weight() + (*newest_older_)->bytes <= newest_bytes_max) {
         const auto turn = *newest_older_;
         turn->is_older = false;
-        older_.remove(item_of(*turn));
+        older_.remove(share_item_of(*turn));
         newest_older_ = turn != turns_.begin() ? std::optional(std::prev(turn)) : std::nullopt;
     }
 }
@@ -239,7 +244,7 @@ GapSummary Versions::take_first(Step& step, Record& record) {
     // Only the pieces count against the limit, and not the room that a busy key once needed.
     if (record.past.size() * 4 <= record.past.capacity() && !record.past.empty())
         record.past.shrink_to_fit();
-    if (first.turn->is_older) older_.remove(item_of(*first.turn));
+    if (first.turn->is_older) older_.remove(share_item_of(*first.turn));
     if (newest_older_ && *newest_older_ == first.turn) {
         newest_older_ =
             first.turn != turns_.begin() ? std::optional(std::prev(*newest_older_)) : std::nullopt;

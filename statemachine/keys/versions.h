@@ -32,7 +32,7 @@ std::uint64_t footprint(const PastVersion& version);
 // the deletion it followed. Only where a deletion goes and nothing is left does the floor rise,
 // which stands for all the keys of which nothing is known.
 //
-// Below level 8 the oldest pieces are forgotten first. From then on the newest quarter of the limit
+// Below level 8 the oldest pieces are forgotten first. From then on the newest quarter of the bytes
 // is always kept, and the heaviest prefix loses its older pieces first. Gaps record for which names
 // the floor has risen.
 class Versions {
@@ -92,8 +92,8 @@ public:
     Revision floor(std::string_view prefix) const;
     std::uint64_t bytes() const { return bytes_; }
     std::size_t size() const { return turns_.size(); }
-    // How many of the oldest versions it takes to free this many bytes.
-    std::size_t count_oldest(std::uint64_t bytes) const;
+    // Estimates how many versions make_room() has to forget to free this many bytes.
+    std::size_t count_to_shed(std::uint64_t bytes, FormatLevel level);
 
     // Null: nothing is kept of that key's past.
     const Past* find(std::string_view key) const;

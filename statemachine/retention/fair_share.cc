@@ -22,6 +22,16 @@ void FairShare::Node::merge() {
     is_split = false;
 }
 
+const FairShare::Node::Children::value_type& FairShare::Node::heaviest_child() const {
+    return *std::ranges::max_element(children, {},
+                                     [](const auto& one) { return one.second->weight; });
+}
+
+std::uint8_t FairShare::category_of(const Subject& subject) {
+    const bool has_slash = subject.name.find('/') != std::string_view::npos;
+    return static_cast<std::uint8_t>(2 * static_cast<int>(subject.kind) + (has_slash ? 1 : 0));
+}
+
 void FairShare::split_if_heavy(Node& node, std::size_t depth) {
     if (node.is_split || node.weight <= group_weight_) return;
     node.is_split = true;
@@ -34,7 +44,8 @@ void FairShare::split_if_heavy(Node& node, std::size_t depth) {
 }
 
 void FairShare::add(const Item& item) {
-    Node* node = &root_;
+    root_.weight += item.weight;
+    Node* node = &root_.child(static_cast<char>(item.category));
     std::size_t depth = 0;
     for (; node->is_split && depth < item.name.size(); ++depth) {
         node->weight += item.weight;
@@ -46,7 +57,8 @@ void FairShare::add(const Item& item) {
 }
 
 void FairShare::remove(const Item& item) {
-    Node* node = &root_;
+    root_.weight -= item.weight;
+    Node* node = &root_.child(static_cast<char>(item.category));
     for (std::size_t depth = 0;; ++depth) {
         node->weight -= item.weight;
         // Merging only at half a group keeps a node from splitting and merging in turns.
@@ -66,12 +78,11 @@ void FairShare::remove(const Item& item) {
 FairShare::Victims FairShare::victims() {
     invariant(root_.weight > 0, "an empty share has no victims");
     Victims victims;
-    Node* node = &root_;
+    Node* node = root_.heaviest_child().second.get();
     while (node->weight > group_weight_ && !node->children.empty()) {
         std::uint64_t own_weight = node->weight;
         for (const auto& [byte, child] : node->children) own_weight -= child->weight;
-        const auto& [byte, heaviest] = *std::ranges::max_element(
-            node->children, {}, [](const auto& child) { return child.second->weight; });
+        const auto& [byte, heaviest] = node->heaviest_child();
         if (own_weight >= heaviest->weight) break;
         victims.prefix.push_back(static_cast<char>(byte));
         node = heaviest.get();

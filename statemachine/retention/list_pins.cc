@@ -1,6 +1,5 @@
 #include "statemachine/retention/list_pins.h"
 
-#include <algorithm>
 #include <iterator>
 #include <limits>
 
@@ -19,75 +18,100 @@ std::uint64_t pinned_bytes(const KeyValue& value) {
 
 }  // namespace
 
+ListPins::Pin* ListPins::find(std::string_view prefix, Revision revision) {
+    const auto at = prefixes_.find(prefix);
+    if (at == prefixes_.end()) return nullptr;
+    const auto pin = at->second.pins.find(revision);
+    return pin != at->second.pins.end() ? &pin->second : nullptr;
+}
+
 void ListPins::pin(std::string_view prefix, Revision revision) {
-    if (renew(prefix, revision) || pins_ == bounds_.pins) return;
-    prefixes_[std::string(prefix)].pins.try_emplace(revision);
-    ++pins_;
+    auto& [name, pinned] = *prefixes_.try_emplace(std::string(prefix)).first;
+    Pin& pin = pinned.pins[revision];
+    pin.used.reset();
+    if (++pin.readers > 1) return;
+    share_.add({.age = revision, .name = name, .weight = pin.bytes});
+    trim();
 }
 
 bool ListPins::renew(std::string_view prefix, Revision revision) {
-    const auto at = prefixes_.find(prefix);
-    if (at == prefixes_.end()) return false;
-    const auto pin = at->second.pins.find(revision);
-    if (pin == at->second.pins.end()) return false;
-    pin->second.used.reset();
-    return true;
+    Pin* pin = find(prefix, revision);
+    if (pin != nullptr) pin->used.reset();
+    return pin != nullptr;
+}
+
+void ListPins::release(std::string_view prefix, Revision revision) {
+    Pin* pin = find(prefix, revision);
+    if (pin != nullptr && --pin->readers == 0) drop(prefix, revision);
 }
 
 void ListPins::on_replaced(const Ptr<KeyValue>& value, Revision revision) {
     for_each_prefix(prefixes_, value->key, [&](auto& entry) {
-        Prefix& prefix = entry.second;
-        if (value->modified > prefix.pins.rbegin()->first) return true;
-        prefix.by_replacement.push_back(
-            prefix.values.insert({{value->key, value->modified}, {value, revision}}).first);
-        prefix.bytes += pinned_bytes(*value);
-        bytes_ += pinned_bytes(*value);
+        auto& [newest, pin] = *entry.second.pins.rbegin();
+        if (value->modified > newest) return true;
+        OldValues& values = entry.second.values;
+        adopt(entry.first, newest, pin,
+              values.insert({{value->key, value->modified}, {value, revision}}).first);
         return true;
     });
-    while (bytes_ > bounds_.bytes) {
-        const auto heaviest = std::ranges::max_element(
-            prefixes_, {}, [](const auto& entry) { return entry.second.bytes; });
-        heaviest->second.pins.erase(heaviest->second.pins.begin());
-        --pins_;
-        collect(heaviest);
+    trim();
+}
+
+void ListPins::adopt(const std::string& prefix, Revision revision, Pin& pin,
+                     OldValues::iterator value) {
+    // The heavier item is added first, so that the share does not merge nodes in between.
+    const FairShare::Item before{.age = revision, .name = prefix, .weight = pin.bytes};
+    pin.owned.push_back(value);
+    pin.bytes += pinned_bytes(*value->second.value);
+    share_.add({.age = revision, .name = prefix, .weight = pin.bytes});
+    share_.remove(before);
+}
+
+void ListPins::drop(std::string_view prefix, Revision revision) {
+    const auto at = prefixes_.find(prefix);
+    auto& [pins, values] = at->second;
+    const auto pin = pins.find(revision);
+    share_.remove({.age = revision, .name = prefix, .weight = pin->second.bytes});
+    const auto older = pin != pins.begin() ? std::prev(pin) : pins.end();
+    for (const auto value : pin->second.owned) {
+        if (older != pins.end() && value->second.value->modified <= older->first) {
+            adopt(at->first, older->first, older->second, value);
+        } else {
+            values.erase(value);
+        }
+    }
+    pins.erase(pin);
+    if (pins.empty()) prefixes_.erase(at);
+}
+
+void ListPins::trim() {
+    while (share_.weight() > bytes_max_) {
+        const FairShare::Item oldest = share_.victims().items.front();
+        drop(oldest.name, oldest.age);
     }
 }
 
 void ListPins::expire(TimeMs now) {
     if (prefixes_.empty() || now < next_sweep_) return;
     next_sweep_ = now + pin_sweep_ms;
-    for (auto at = prefixes_.begin(); at != prefixes_.end(); at = collect(at)) {
-        for (auto& [revision, pin] : at->second.pins) {
-            pin = {.created = pin.created.value_or(now), .used = pin.used.value_or(now)};
+    std::vector<std::pair<std::string_view, Revision>> expired;
+    for (auto& [name, prefix] : prefixes_) {
+        for (auto& [revision, pin] : prefix.pins) {
+            pin.created = pin.created.value_or(now);
+            pin.used = pin.used.value_or(now);
+            if (now - *pin.used > idle_ms || now - *pin.created > lifetime_ms)
+                expired.emplace_back(name, revision);
         }
-        pins_ -= std::erase_if(at->second.pins, [&](const auto& entry) {
-            const Pin& pin = entry.second;
-            return now - *pin.used > bounds_.idle || now - *pin.created > bounds_.lifetime;
-        });
     }
+    for (const auto& [name, revision] : expired) drop(name, revision);
 }
 
 void ListPins::drop_covering(std::string_view key) {
-    for (auto at = prefixes_.begin(); at != prefixes_.end(); at = collect(at)) {
-        if (key.starts_with(at->first)) pins_ -= std::exchange(at->second.pins, {}).size();
+    for (std::size_t size = 0; size <= key.size(); ++size) {
+        const std::string_view prefix = key.substr(0, size);
+        for (auto at = prefixes_.find(prefix); at != prefixes_.end(); at = prefixes_.find(prefix))
+            drop(prefix, at->second.pins.begin()->first);
     }
-}
-
-ListPins::Prefixes::iterator ListPins::collect(Prefixes::iterator at) {
-    Prefix& prefix = at->second;
-    if (prefix.pins.empty()) {
-        bytes_ -= prefix.bytes;
-        return prefixes_.erase(at);
-    }
-    auto& order = prefix.by_replacement;
-    for (; !order.empty() && order.front()->second.replaced <= prefix.pins.begin()->first;
-         order.pop_front()) {
-        const std::uint64_t bytes = pinned_bytes(*order.front()->second.value);
-        prefix.bytes -= bytes;
-        bytes_ -= bytes;
-        prefix.values.erase(order.front());
-    }
-    return std::next(at);
 }
 
 std::vector<Ptr<KeyValue>> ListPins::replaced(std::string_view prefix, Revision revision,

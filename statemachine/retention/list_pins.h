@@ -2,14 +2,14 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
-#include "statemachine/keys/past.h"
+#include "statemachine/retention/fair_share.h"
 #include "statemachine/state.h"
 
 namespace gavel::statemachine {
@@ -19,20 +19,20 @@ namespace gavel::statemachine {
 // hashed, and no command's result depends on them.
 class ListPins {
 public:
-    struct Bounds {
-        std::size_t pins = 16'384;          // Further lists rely on the key history.
-        std::uint64_t bytes = 32ULL << 20;  // Beyond this, the heaviest prefix loses its pins.
-        DurationMs idle = 60'000;           // Since the latest page.
-        DurationMs lifetime = 600'000;
-    };
+    static constexpr DurationMs idle_ms = 60'000;  // Since the latest page.
+    static constexpr DurationMs lifetime_ms = 600'000;
+    static constexpr std::uint64_t bytes_per_pin = 2'048;
 
-    ListPins() = default;
-    explicit ListPins(Bounds bounds) : bounds_(bounds) {}
+    // Beyond `bytes_max`, the heaviest prefix loses its oldest pin.
+    explicit ListPins(std::uint64_t bytes_max = 32ULL << 20)
+        : bytes_max_(bytes_max), share_(bytes_max / 512) {}
 
-    // Pins the prefix at `revision`, which must be the current one.
+    // Adds a reader of the prefix at `revision`, which must be the current one.
     void pin(std::string_view prefix, Revision revision);
     // Extends a pin. Returns false if it does not exist.
     bool renew(std::string_view prefix, Revision revision);
+    // Removes a reader. The pin is dropped with the last one.
+    void release(std::string_view prefix, Revision revision);
 
     // Reports that the command at `revision` replaces or deletes the value.
     void on_replaced(const Ptr<KeyValue>& value, Revision revision);
@@ -47,35 +47,38 @@ public:
                                         std::string_view within, std::string_view after,
                                         std::size_t limit) const;
 
-    std::uint64_t bytes() const { return bytes_; }
+    std::uint64_t bytes() const { return share_.weight(); }
 
 private:
-    // The age clock stands still between commands, so expire() fills in both times.
-    struct Pin {
-        std::optional<TimeMs> created{};
-        std::optional<TimeMs> used{};
-    };
     struct OldValue {
         Ptr<KeyValue> value{};
         Revision replaced{};
     };
     // The index is the key and the revision of its put.
     using OldValues = std::map<std::pair<std::string_view, Revision>, OldValue>;
-    struct Prefix {
-        std::map<Revision, Pin> pins{};
-        OldValues values{};
-        std::deque<OldValues::iterator> by_replacement{};
-        std::uint64_t bytes{};
+    struct Pin {
+        std::size_t readers{};
+        // The age clock stands still between commands, so expire() fills in both times.
+        std::optional<TimeMs> created{};
+        std::optional<TimeMs> used{};
+        // Each value belongs to the newest pin that needs it.
+        std::vector<OldValues::iterator> owned{};
+        std::uint64_t bytes = bytes_per_pin;
     };
-    using Prefixes = std::map<std::string, Prefix, std::less<>>;
+    struct Prefix {
+        std::map<Revision, Pin> pins{};  // This is never empty.
+        OldValues values{};
+    };
 
-    // Frees what is older than the prefix's oldest pin. Returns the next prefix.
-    Prefixes::iterator collect(Prefixes::iterator at);
+    Pin* find(std::string_view prefix, Revision revision);
+    // `prefix` must be the index in prefixes_, because share_ refers to it.
+    void adopt(const std::string& prefix, Revision revision, Pin& pin, OldValues::iterator value);
+    void drop(std::string_view prefix, Revision revision);
+    void trim();
 
-    Bounds bounds_{};
-    Prefixes prefixes_;
-    std::size_t pins_{};
-    std::uint64_t bytes_{};
+    std::uint64_t bytes_max_;
+    std::map<std::string, Prefix, std::less<>> prefixes_;
+    FairShare share_;  // It has one item for each pin.
     TimeMs next_sweep_{};
 };
 

@@ -25,9 +25,11 @@ std::string pattern_of(const Subject& subject, bool is_prefix = false) {
 
 FairShare::Item item_of(const StoredChange& stored) {
     const auto& events = stored.change->events;
+    const Subject subject = events.empty() ? Subject{} : subject_of(events.front().body);
     return {.age = stored.revision,
-            .name = events.empty() ? std::string_view() : subject_of(events.front().body).name,
-            .weight = stored.bytes + change_overhead_bytes};
+            .name = subject.name,
+            .weight = stored.bytes + change_overhead_bytes,
+            .category = FairShare::category_of(subject)};
 }
 
 }  // namespace

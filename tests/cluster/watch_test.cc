@@ -240,18 +240,16 @@ TEST(ClusterWatch, OnARevisionThatItsMemberHasYetToReachIsToldOfAllThatFollows) 
     EXPECT_EQ(asked_after, expected);
 }
 
-// A history that is cut between a key's put, a large one that fills the history, and its deletion.
+// A history that is cut between a key's put and its deletion.
 class ClusterWatchHistory : public testing::Test {
 protected:
     void SetUp() override {
         writer_.emplace(cluster_.client(cluster_.leader()));
-        // 16 MiB are kept (docs/limits.md, History).
+        // 32 MiB are kept (docs/limits.md, History).
         const std::string large(900'000, '.');
-        for (int i = 0; i < 24; ++i) {
-            const std::string key = "edge/" + std::to_string(i);
-            writer_->put(key);
-            writer_->put("bulk/" + std::to_string(i % 2), large);
-            writer_->remove(key);
+        for (int i = 0; i < 40; ++i) {
+            writer_->put("edge/key", large);
+            writer_->remove("edge/key");
         }
         const auto floor = floor_of(cluster_.client(cluster_.leader()));
         ASSERT_GT(floor, 0U) << "nothing was forgotten";
@@ -328,7 +326,7 @@ TEST_F(ClusterWatchHistory, DoesNotGoBackWhenAllMembersEndAfterADeletion) {
     expect_exact_at_the_edge();
     for (std::size_t member = 0; member < 3; ++member) {
         auto client = cluster_.client(member);
-        const Answer gone = client.call("GET", "/v1/config/edge/23");
+        const Answer gone = client.call("GET", "/v1/config/edge/key");
         EXPECT_EQ(gone.status, 404) << gone.body;
         EXPECT_GE(std::stoull(gone.headers.at("gavel-revision")), last);
     }
@@ -418,9 +416,9 @@ TEST(ClusterWatch, ThatReadsIsNotKeptBackByThoseThatDoNotAndThoseMissNothingUnsa
     };
     ASSERT_TRUE(all([](const auto& one) { return one.is_stuck(); }));
 
-    // Twice of what is kept. Now and then somebody reads.
+    // More than is kept. Now and then somebody reads.
     const std::string large(100'000, '.');
-    for (int i = 0; i < 320; ++i) {
+    for (int i = 0; i < 480; ++i) {
         const std::uint64_t before = writer.last();
         writer.put("app/" + std::to_string(i % 7), large);
         if (i % 16 != 0) continue;

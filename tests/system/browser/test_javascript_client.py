@@ -57,7 +57,7 @@ def test_a_page_with_ten_waiters_starves_neither_them_nor_its_keep_alives(run: R
             let open = 0;
             Object.assign(window, {most: 0, served: [], seen: new Set()});
             window.fetch = (url, options) => {
-                const waits = Number(/wait=(10m|20000ms)/.test(url));
+                const waits = Number(/wait=(10m|1500ms)/.test(url));
                 most = Math.max(most, open += waits);
                 return fetchPlainly(url, options).finally(() => open -= waits);
             };

@@ -141,12 +141,12 @@ TEST(RowCodec, GivesBackEveryField) {
             EXPECT_EQ(after.outcome, before.outcome);
         }
     }
-    EXPECT_EQ(compared, 24U);
+    EXPECT_EQ(compared, 25U);
 }
 
 TEST(RowCodec, RefusesAnUnknownTableAndARecordWithoutItsOutcome) {
     EXPECT_TRUE(decode_row(static_cast<Table>(0), "").has_error());
-    EXPECT_TRUE(decode_row(static_cast<Table>(15), "").has_error());
+    EXPECT_TRUE(decode_row(static_cast<Table>(16), "").has_error());
     EXPECT_TRUE(decode_row(Table::requests, "\x08\x01").has_error());
     EXPECT_TRUE(decode_row(Table::requests, std::string("\x08\x01\x2A\0", 4)).has_error());
     EXPECT_TRUE(decode_row(Table::idempotency, "").has_error());

@@ -34,6 +34,12 @@ public:
     Revision put(const std::string& key, std::size_t size = 8) {
         return run(PutKey{.key = key, .value = Bytes(std::string(size, 'v'))});
     }
+    void lock_once(const std::string& name) {
+        run(OpenSession{.ttl = 15'000});
+        const SessionId session = std::get<SessionOpened>(last.outcome).session;
+        run(AcquireLock{.name = name, .session = session});
+        run(EndSession{.session = session});
+    }
     Revision watch_floor(const std::string& prefix) const {
         return state.history_floor({Subject::Kind::key, prefix}, true);
     }
@@ -82,12 +88,17 @@ std::vector<Flood> floods() {
                  both.then.emplace_back(PutOperation{.key = prefix + std::to_string(i % 3'000)});
              m.run(both);
          }},
-        {"Locks", [](BusyMachine& m, std::uint64_t i) {
-             m.run(OpenSession{.ttl = 15'000});
-             const SessionId session = std::get<SessionOpened>(m.last.outcome).session;
-             m.run(AcquireLock{.name = "teams/b/" + std::to_string(i), .session = session});
-             m.run(EndSession{.session = session});
-         }}};
+        {"RandomTopLevelNames",
+         [=](BusyMachine& m, std::uint64_t i) {
+             Prng prng(i);
+             std::string name;
+             for (int at = 0; at < 12; ++at) name += "abcdefghij"[prng.below(10)];
+             create_and_delete(m, name);
+         }},
+        {"ALockWithTheNameOfItsKey",
+         [](BusyMachine& m, std::uint64_t) { m.lock_once("teams/a/db"); }},
+        {"Locks",
+         [](BusyMachine& m, std::uint64_t i) { m.lock_once("teams/b/" + std::to_string(i)); }}};
 }
 
 class Flooded : public testing::TestWithParam<Flood> {};
@@ -132,6 +143,20 @@ TEST(Retention, TheHeaviestPrefixKeepsItsRecentHistoryAndLearnsOfTheRest) {
     EXPECT_LE(machine.watch_floor("queue/"), recent);
     EXPECT_TRUE(machine.state.keys_at("queue/", "", 10, start).forgotten);
     EXPECT_EQ(machine.state.keys_at("queue/", "", 10, recent).keys.size(), 1U);
+}
+
+TEST(Retention, TheHeaviestPrefixLosesItsKeyHistoryFirstWhenStorageIsLow) {
+    BusyMachine machine;
+    const Revision first = machine.put("app/db");
+    machine.put("app/db");
+    for (int i = 0; i < 300; ++i) machine.put("other/" + std::to_string(i % 4), 500);
+    const std::size_t count = machine.state.version_count();
+
+    machine.state.apply(machine.state.applied() + 1,
+                        {.stamp = machine.now, .command = PinMembers{}, .spares_room = true});
+
+    EXPECT_EQ(machine.state.version_count(), count - versions_shed_per_command);
+    EXPECT_TRUE(machine.state.key_at("app/db", first).known);
 }
 
 TEST(Retention, ChangesThatWereDiscardedBeforeTheUpgradeStayDiscarded) {
@@ -252,8 +277,26 @@ TEST(ListPin, KeepsOneValueOfABusyKey) {
     for (Revision revision = 2; revision < 100; ++revision)
         pins.on_replaced(pinned_value("app/hot", revision), revision + 1);
 
-    EXPECT_GT(one, 0U);
+    EXPECT_GT(one, ListPins::bytes_per_pin);
     EXPECT_EQ(pins.bytes(), one);
+}
+
+TEST(ListPin, OfAFinishedListFreesOnlyWhatNoOtherListNeeds) {
+    ListPins pins(20'000);
+    pins.pin("app/", 1);
+    pins.pin("app/", 1);
+    pins.release("app/", 1);
+    for (Revision revision = 2; revision < 100; ++revision) {
+        pins.pin("app/", revision);
+        pins.on_replaced(pinned_value("app/hot", revision == 2 ? 1 : revision, 5'000),
+                         revision + 1);
+        pins.release("app/", revision);
+    }
+
+    ASSERT_TRUE(pins.renew("app/", 1));
+    EXPECT_EQ(pins.replaced("app/", 1, "app/", "", 10).size(), 1U);
+    pins.release("app/", 1);
+    EXPECT_EQ(pins.bytes(), 0U);
 }
 
 TEST(ListPin, ExpiresWhenIdleAndAtTheEndOfItsLifetime) {
@@ -276,16 +319,15 @@ TEST(ListPin, ExpiresWhenIdleAndAtTheEndOfItsLifetime) {
 }
 
 TEST(ListPin, OfTheHeaviestPrefixIsDroppedAtTheLimit) {
-    ListPins pins({.pins = 2, .bytes = 10'000});
-    for (const char* prefix : {"light/", "heavy/", "third/"}) pins.pin(prefix, 1);
+    ListPins pins(14'000);
+    for (const char* prefix : {"light/", "heavy/"}) pins.pin(prefix, 1);
     pins.on_replaced(pinned_value("heavy/a", 1, 9'000), 2);
 
     pins.on_replaced(pinned_value("light/a", 1, 1'000), 3);
 
     EXPECT_TRUE(pins.renew("light/", 1));
     EXPECT_FALSE(pins.renew("heavy/", 1));
-    EXPECT_FALSE(pins.renew("third/", 1));
-    EXPECT_LT(pins.bytes(), 2'000U);
+    EXPECT_LT(pins.bytes(), 4'000U);
 }
 
 }  // namespace
