@@ -4,7 +4,7 @@ import {author, pathOf, send} from './api.js';
 import {confirmAction} from './dialog.js';
 import {h} from './dom.js';
 import {boldClientName, clientName} from './parts.js';
-import {formatDuration, formatList, formatTime, gavelCommand, parseDuration, pluralise} from './words.js';
+import {formatDuration, formatTime, gavelCommand, parseDuration} from './words.js';
 
 /** @import {Action} from './dialog.js' */
 /** @import {Child, Holder, Lock, Session} from './shapes.js' */
@@ -52,14 +52,6 @@ function releaseAction(lock, holder, asksFirst, outcome) {
     };
 }
 
-/** @param {Session | null | undefined} session */
-function sessionLossText(session) {
-    if (!session || session.isPartial) return 'It loses its whole session, including any other locks, waits and ephemeral keys.';
-    const counts = Object.entries({'other lock': session.held_count - 1, wait: session.waiting_count, 'ephemeral key': session.keys});
-    const losses = counts.filter(([, count]) => count > 0).map(([noun, count]) => pluralise(count, noun));
-    return losses.length ? `It loses its whole session, including ${formatList(losses)}.` : 'It loses its session, which holds nothing else.';
-}
-
 /** @param {Lock} lock @param {Holder} holder @param {Session | null | undefined} session @returns {Action} */
 function askFirst(lock, holder, session) {
     const ttl = parseDuration(session?.ttl ?? '');
@@ -69,7 +61,8 @@ function askFirst(lock, holder, session) {
         button: 'Ask to release',
         effects: [
             [boldClientName(holder), ` is told to stop at its next keep-alive. It keeps the lock until it releases it or its session expires${ttl ? ` (TTL ${formatDuration(ttl)})` : ''}, so the next holder does not overlap with it.`],
-            sessionLossText(session),
+            // The pulse does not report what else the session acquires, so a count could be too low.
+            'It loses its whole session, including any other locks, waits and ephemeral keys.',
             lock.queue[0] && [boldClientName(lock.queue[0]), ' is first in the queue.'],
             'This cannot be undone.'],
     };

@@ -79,7 +79,7 @@ def test_a_forced_release_asks_the_holder_first_by_default(run: Run, width: int)
         tab.go(f'locks/{lock}', 'Held by worker-3:3410', '1 waiter')
         tab.press('Force release…')
         tab.type('it hangs', Keys.TAB, 'ada')
-        tab.sees(f'gavel locks break {lock} --ask-first --token', 'including 4 other locks', within='dialog')
+        tab.sees(f'gavel locks break {lock} --ask-first --token', within='dialog')
         tab.check_layout('ask-first')
         tab.press('Ask to release')
         tab.sees('was asked to release', 'Asked to release its locks (ada: it hangs)', 'session expires in')
@@ -93,6 +93,18 @@ def test_a_forced_release_asks_the_holder_first_by_default(run: Run, width: int)
         assert '--ask-first' not in tab.text('dialog')
         tab.press('Release now')
         tab.sees('Held by worker-4:4410')
+
+
+def test_asking_first_warns_of_locks_that_the_session_acquired_later(run: Run) -> None:
+    with Cluster(run, 1) as cluster, Tab(cluster.members[0]) as tab:
+        cluster.start()
+        member = cluster.members[0]
+        session = open_session(member, 'worker')
+        hold(member, 'first', session)
+        tab.go('locks/first', 'Session renewed')
+        tab.press('Force release…')
+        hold(member, 'second', session)
+        assert 'including any other locks' in tab.text('dialog')
 
 
 def test_shared_holders_stay_listed_and_a_lock_delay_is_shown(run: Run) -> None:
