@@ -62,5 +62,5 @@ export function mergeForm({base, yours, theirs, version}, choices, onMerge) {
 export function mergedNotice({origin, writes}, yours, theirs) {
     const undone = merge(toEditorText(origin), yours, toEditorText(theirs)).fields.filter((each) => each.changedBy === 'them' || each.changedBy === 'conflict');
     return h('div', {class: 'notice merged'}, writesList(writes), undone.length === 0 ? h('p', null, 'Your draft keeps their changes.')
-        : h('p', {class: 'error'}, 'Saving overwrites their changes to: ', undone.map((each, i) => [i > 0 && ', ', name(each.label)])));
+        : h('p', {class: 'error'}, 'Saving replaces their version of: ', undone.map((each, i) => [i > 0 && ', ', name(each.label)])));
 }

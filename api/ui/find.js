@@ -4,43 +4,49 @@
 import {getIfAllowed, orNull} from './api.js';
 import {byId, h} from './dom.js';
 import {lockColumns} from './locks.js';
-import {clientName, holdersOf, link, missingPermission, name, partialNotice, subtitle, title} from './parts.js';
+import {holdersOf, link, missingPermission, name, partialNotice, subtitle, title} from './parts.js';
 import {hrefTo} from './places.js';
 import {focusHeading, redraw, refresh} from './signals.js';
 import {sortableList} from './sorting.js';
 import {resetList} from './steady.js';
 import {formatAge, formatCount, formatSize, formatTime, now, pluralise} from './words.js';
 
-/** @import {Child, Item, ListedLock, Place, View} from './shapes.js' */
+/** @import {Child, Claim, Item, ListedLock, Place, View} from './shapes.js' */
 /** @import {Column} from './sorting.js' */
 /**
- * `searched` is the number of names that were read, if there are more.
+ * `searched` is the number of names that were read, if there are more. `undecided` counts the items that may match in a part that was not read.
  * @template Found
- * @typedef {{matches: Found[], searched: number | null, isPartial: boolean}} Results
+ * @typedef {{matches: Found[], searched: number | null, undecided: number, isPartial: boolean}} Results
  */
 /**
- * A source is a list of the API. `field` names the array in its pages.
+ * A source is a list of the API. `field` names the array in its pages. `isCut` says whether the list omits some of an item's holders.
  * @template Found
  * @typedef {{path: string, parameters: Record<string, boolean>, field: string, heading: string, noun: string, columns: Column<Found>[],
- *     nameOf: (item: Found) => string, textsOf: (item: Found) => string[], cells: (item: Found, text: string) => Child}} Source
+ *     nameOf: (item: Found) => string, isMatch: (item: Found, text: string) => boolean, isCut: (item: Found) => boolean,
+ *     cells: (item: Found, text: string) => Child}} Source
  */
 
 const pageSize = 1000;
 const pagesMax = 10;
+const listedHoldersMax = 16;
 const rowsAtFirst = 20;
 const rowsAdded = 200;
 
 /** @param {string} whole @param {string} part */
 const contains = (whole, part) => whole.toLowerCase().includes(part.toLowerCase());
 
+/** A session ID must match whole, because most IDs begin with the same digits. @param {Claim} holder @param {string} text */
+const isHolderMatch = (holder, text) => contains(holder.session_name ?? '', text) || holder.session === text.toLowerCase();
+
 /** @type {Source<ListedLock>} */
 const lockSource = {
     path: 'locks', parameters: {}, field: 'locks', heading: 'Locks', noun: 'lock',
     columns: lockColumns,
     nameOf: (lock) => lock.name,
-    textsOf: (lock) => [lock.name, ...lock.holders.flatMap((each) => [each.session_name ?? '', each.session])],
+    isMatch: (lock, text) => contains(lock.name, text) || lock.holders.some((each) => isHolderMatch(each, text)),
+    isCut: (lock) => lock.holder_count > lock.holders.length,
     cells(lock, text) {
-        const holder = holdersOf(lock, lock.holders.find((each) => contains(clientName(each), text) || contains(each.session, text)));
+        const holder = holdersOf(lock, lock.holders.find((each) => isHolderMatch(each, text)));
         return [h('td', null, link('locks', lock.name), h('span', {class: 'narrow line'}, holder)), h('td', {class: 'wide line name'}, holder),
             h('td', {class: 'number'}, lock.held && formatAge(lock.holders[0].since)), h('td', {class: 'number few'}, lock.queue_length > 0 && formatCount(lock.queue_length))];
     },
@@ -51,7 +57,8 @@ const keySource = {
     path: 'config', parameters: {keys_only: true}, field: 'items', heading: 'Keys', noun: 'key',
     columns: [['Key', '', (each) => each.key], ['Size', 'number few size', (each) => each.size], ['Modified', 'number date', (each) => Date.parse(each.modified_at)]],
     nameOf: (item) => item.key,
-    textsOf: (item) => [item.key],
+    isMatch: (item, text) => contains(item.key, text),
+    isCut: () => false,
     cells: (item) => [h('td', null, link('config', item.key)), h('td', {class: 'number few'}, formatSize(item.size)), h('td', {class: 'number date'}, formatTime(item.modified_at))],
 };
 
@@ -59,7 +66,7 @@ const keySource = {
  * Returns null if the caller may read nothing of the source. An exact match comes first.
  * @template Found @param {Source<Found>} source @param {string} text @returns {Promise<Results<Found> | null>}
  */
-async function search({path, parameters, field, nameOf, textsOf}, text) {
+async function search({path, parameters, field, nameOf, isMatch, isCut}, text) {
     const readPage = (/** @type {Record<string, string>} */ range) => getIfAllowed(path, {...parameters, ...range, limit: pageSize});
     let page = await readPage({});
     if (!page) return null;
@@ -75,8 +82,9 @@ async function search({path, parameters, field, nameOf, textsOf}, text) {
     const searched = page.next_cursor ? items.length : null;
     // The member still finds later names by their prefix, unless the text is not a valid prefix.
     if (searched !== null) items.push(...(await readPage({prefix: text}).catch(orNull(400)))?.[field] ?? []);
-    const matches = [...new Map(items.map((each) => [nameOf(each), each])).values()].filter((item) => textsOf(item).some((each) => contains(each, text)));
-    return {matches: matches.sort((a, b) => Number(nameOf(b) === text) - Number(nameOf(a) === text)), searched, isPartial: page.isPartial};
+    const distinct = [...new Map(items.map((each) => [nameOf(each), each])).values()];
+    const matches = distinct.filter((item) => isMatch(item, text)).sort((a, b) => Number(nameOf(b) === text) - Number(nameOf(a) === text));
+    return {matches, searched, undecided: distinct.filter((item) => isCut(item) && !isMatch(item, text)).length, isPartial: page.isPartial};
 }
 
 /** @param {Event} event */
@@ -102,7 +110,7 @@ const rowLimits = new WeakMap();
 /** @template Found @param {Place} place @param {Source<Found>} source @param {Results<Found> | null} results */
 function resultSection(place, {heading, noun, columns, nameOf, cells}, results) {
     if (!results) return h('section', {'aria-label': heading}, subtitle(heading), h('p', {class: 'quiet'}, missingPermission('read', `any ${noun}`)));
-    const {matches, searched, isPartial} = results;
+    const {matches, searched, undecided, isPartial} = results;
     const listName = `found ${noun}s`;
     const limit = rowLimits.get(place)?.[noun] ?? rowsAtFirst;
     const {rows, button, table} = sortableList(listName, columns, matches, nameOf, {limit});
@@ -115,9 +123,11 @@ function resultSection(place, {heading, noun, columns, nameOf, cells}, results) 
         isPartial && partialNotice(`may read only some ${noun}s`),
         searched !== null && h('p', {class: 'notice bound'}, h('b', null, 'Incomplete results.'),
             ` Only the first ${pluralise(searched, noun)} in name order were searched. A later ${noun} is found only by the beginning of its name, up to ${formatCount(pageSize)} of them.`),
+        undecided > 0 && h('p', {class: 'notice bound'}, h('b', null, 'Incomplete results.'),
+            ` Only the first ${listedHoldersMax} holders of each lock were searched, and ${pluralise(undecided, 'other lock')} had more.`),
         rows.length > 0 && table(rows.map(({key, item, isLive}) => h('tr', {'data-key': key, class: !isLive && 'gone'}, cells(item, place.name)))),
         h('p', {class: 'below'}, matches.length > limit ? [`Showing ${formatCount(limit)} of ${pluralise(matches.length, `matching ${noun}`)}. `, h('button', {class: 'plain', onclick: showMore}, 'Show more')]
-            : matches.length ? `${pluralise(matches.length, `matching ${noun}`)}.` : `No matching ${noun}s${isPartial || searched !== null ? ' among those searched' : ''}.`));
+            : matches.length ? `${pluralise(matches.length, `matching ${noun}`)}.` : `No matching ${noun}s${isPartial || searched !== null || undecided > 0 ? ' among those searched' : ''}.`));
 }
 
 /** @type {View<{locks: Results<ListedLock> | null, keys: Results<Item> | null, time: number}>} */

@@ -15,6 +15,7 @@ const remainingMs = (lease) => parseDuration(lease.expires_in ?? '') - Math.max(
 /** The lease status helps the user to decide whether to wait, to contact the owner or to intervene. @param {string} session */
 function leaseStatus(session) {
     const lease = pulse.leases.get(session);
+    if (lease && !parseDuration(lease.ttl)) return 'The session has no TTL, and needs no keep-alives.';
     if (!pulse.beat?.leader_id || (lease && !lease.expires_in)) return 'Unknown: this member cannot reach a leader.';
     if (!lease?.expires_in) return 'Checking with the leader…';
     const ttl = parseDuration(lease.ttl);
@@ -55,7 +56,7 @@ export const sessionView = {
         !session ? h('p', {class: 'lead'}, `Session ${id} does not exist. It may have expired or been closed, which releases its locks.`) : [
             session.isPartial && partialNotice('may see only some of this session’s locks, and none of its keys'),
             definitionList([['Status', sessionStatus(id, session.asked_to_let_go)], ['Session', name(id)], session.identity ? ['Identity', name(session.identity)] : false,
-                ['TTL', formatDuration(parseDuration(session.ttl))], !session.isPartial && ['Ephemeral keys', session.keys],
+                ['TTL', parseDuration(session.ttl) ? formatDuration(parseDuration(session.ttl)) : 'none'], !session.isPartial && ['Ephemeral keys', session.keys],
                 Object.keys(session.metadata).length > 0 && ['Metadata', metadataOf(session.metadata)]]),
             locksOf('Locks held', session.held, session.held_count), locksOf('Locks requested', session.waiting, session.waiting_count)],
     ],

@@ -4,6 +4,7 @@ import re
 import pytest
 from selenium.webdriver import Keys
 
+from e2e.consul.agents import ConsulCluster
 from support.asking import await_that
 from support.cluster import Cluster
 from support.run import Run
@@ -35,6 +36,8 @@ def test_search_matches_any_part_of_a_name_and_holders(run: Run, width: int) -> 
 
         tab.search('b/option-999', 'No matching locks')
         assert tab.texts(KEYS) == ['prod/web/option-999']
+        tab.search(sessions[7][:-1], 'No matching keys')
+        assert not tab.texts(LOCKS)
         for text in ('rker-7', sessions[7]):
             tab.search(text, 'No matching keys')
             assert [name[-2:] for name in tab.texts(LOCKS)] == ['07', '17', '27', '37', '47']
@@ -63,6 +66,19 @@ def test_a_search_says_when_it_has_not_read_all_names(run: Run) -> None:
         assert all('keys_only=true' in url for _, url in tab.requests() if '/v1/config' in url)
 
 
+def test_a_search_says_when_it_has_not_read_all_holders(run: Run) -> None:
+    with Cluster(run, 1) as cluster, Tab(cluster.members[0]) as tab:
+        cluster.start()
+        member = cluster.members[0]
+        for name in [*['early'] * 16, 'late']:
+            call(member, 'PUT', 'locks/pool', {'session': open_session(member, name), 'mode': 'shared'})
+        tab.go('find/late', 'No matching locks')
+        assert 'No matching locks among those searched' in tab.text('[aria-label=Locks]')
+        assert 'first 16 holders' in tab.text('[aria-label=Locks] .bound')
+        tab.search('pool', '1 matching lock')
+        assert not tab.texts('.bound')
+
+
 @at_both_widths
 def test_columns_sort_and_say_when_only_one_page_is_sorted(run: Run, width: int) -> None:
     with Cluster(run, 1) as cluster, Tab(cluster.members[0], width=width) as tab:
@@ -70,8 +86,8 @@ def test_columns_sort_and_say_when_only_one_page_is_sorted(run: Run, width: int)
         member = cluster.members[0]
         sessions = populate(member)
         busy, busier = 'cron/mail/job-20', 'cron/web/job-40'
-        for lock, session in ((busy, 1), (busier, 1), (busier, 2)):
-            wait_for(member, lock, sessions[session])
+        for lock, number in ((busy, 1), (busier, 1), (busier, 2)):
+            wait_for(member, lock, sessions[number])
         tab.go('locks', '50 locks')
         by_name = tab.texts('td a')
         tab.press('Waiters')
@@ -133,3 +149,13 @@ def test_the_list_of_sessions_follows_the_cluster(run: Run, width: int) -> None:
         tab.go('sessions', 'Showing 200', '200 loaded rows')
         tab.go(tab.script('return document.querySelector(".below a").hash.slice(2)'), 'late-190')
         assert tab.texts('td a') == ['late-190']
+
+
+def test_a_session_without_a_ttl_is_not_shown_as_expiring(run: Run) -> None:
+    with ConsulCluster(run) as cluster, Tab(cluster.members[0]) as tab:
+        cluster.agent().open_session(Name='patroni')
+        tab.go('sessions', 'patroni')
+        tab.press('patroni')
+        tab.sees('Ephemeral keys')
+        tab.misses('Checking with the leader')
+        assert 'has no TTL' in tab.text('main') and '0 s' not in tab.text('main')
