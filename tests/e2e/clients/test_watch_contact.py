@@ -2,6 +2,7 @@
 import functools
 import signal
 import time
+from typing import Any
 
 import pytest
 
@@ -72,13 +73,17 @@ def test_a_cache_works_with_0_2_0_and_retries_linearizable_polls_once_a_minute(s
     driver.reject_everything()
     driver.ask('sleep', seconds=5)
     revision = setup.write({f'{app}{number}': 'v' for number in range(1500)})
-    reads = []
+    reads: list[dict[str, Any]] = []
+
+    def was_ready() -> bool:
+        return any(each['state'] == 'ready' for each in reads)
 
     def read_before_each_poll(_: bytes) -> Fault:
-        reads.append(driver.read(digest=True))
+        if not was_ready():  # The test ends then, and with it the driver.
+            reads.append(driver.read(digest=True))
         return Fault.NONE
 
     driver.faults.choose = read_before_each_poll
-    await_that('it is ready again', lambda: any(each['state'] == 'ready' for each in reads), 15)
+    await_that('it is ready again', was_ready, 15)
     assert all(each['revision'] >= revision and each['count'] == 1501
                for each in reads if each['state'] == 'ready'), reads
