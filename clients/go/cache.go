@@ -142,7 +142,8 @@ func (c *Cache) Err() error {
 }
 
 // WaitFor waits until the cache has reached a revision, such as that of a Put. It returns the error of ctx, or the
-// code "closed" if the cache is closed first.
+// code "closed" if the cache is closed first. The contents of a CacheFile do not count, because they may be from
+// another cluster.
 func (c *Cache) WaitFor(ctx context.Context, revision int64) error {
 	for {
 		c.mutex.Lock()
@@ -150,8 +151,9 @@ func (c *Cache) WaitFor(ctx context.Context, revision int64) error {
 			c.advanced = make(chan struct{})
 		}
 		reached, state, advanced := c.contents.revision, c.reported, c.advanced
+		isLoaded := c.confirmed != nil
 		c.mutex.Unlock()
-		if reached >= revision {
+		if isLoaded && reached >= revision {
 			return nil
 		}
 		if state == CacheStopped {

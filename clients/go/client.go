@@ -20,7 +20,7 @@ import (
 type Settings struct {
 	Endpoints []string // Each is http://HOST:PORT, HOST or unix:/PATH. The default is GAVEL_ENDPOINTS.
 	TokenFile string   // The default is GAVEL_TOKEN_FILE.
-	CA        string   // The default is GAVEL_CA.
+	CA        string   // The default is GAVEL_CA. Revocation lists in the file apply to new connections.
 	Cert      string   // The default is GAVEL_CERT.
 	CertKey   string   // The default is GAVEL_CERT_KEY, else the .key file beside Cert.
 

@@ -81,8 +81,20 @@ func (c *Client) open(ctx context.Context, r *request, t sessionConfig, isSingle
 	if err != nil {
 		return nil, err
 	}
+	if !isSingleLock && s.timeUntil(s.jeopardyAt()) <= 0 {
+		s.restartLease(ctx, opened.ID, patience)
+	}
 	s.begin(opened.ID, r.took)
 	return s, nil
+}
+
+// restartLease sends a keep-alive before the session begins. After a long retry of its opening, the session would
+// otherwise count as lost from the start.
+func (s *Session) restartLease(ctx context.Context, id string, patience time.Duration) {
+	sent, r := s.client.now(), newRequest("POST", "/v1/sessions/"+id+"/keepalive")
+	if _, err := s.client.members.call(ctx, r, patience, s.openingLimit(patience)); err == nil {
+		s.confirmed = sent
+	}
 }
 
 // openByAcquire sends an acquire that opens its own session. It returns that session and the token.

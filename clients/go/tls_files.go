@@ -2,7 +2,6 @@ package gavel
 
 import (
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -16,13 +15,13 @@ type tlsFiles struct {
 	ca, cert, key string
 
 	mutex     sync.Mutex
-	lastRoots *x509.CertPool
+	lastTrust *trust
 	lastPair  *tls.Certificate
 }
 
 // config returns the configuration for one connection, and the client certificate in it.
 func (f *tlsFiles) config(host string) (*tls.Config, *tls.Certificate, error) {
-	roots, err := f.roots()
+	trusted, err := f.trust()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -30,7 +29,10 @@ func (f *tlsFiles) config(host string) (*tls.Config, *tls.Certificate, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	config := &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12, RootCAs: roots}
+	config := &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12}
+	if trusted != nil {
+		config.RootCAs, config.VerifyConnection = trusted.roots, trusted.checkRevocation
+	}
 	if pair != nil {
 		// Config.Certificates would withhold a certificate from another CA, and the member could not report
 		// what is wrong.
@@ -41,23 +43,18 @@ func (f *tlsFiles) config(host string) (*tls.Config, *tls.Certificate, error) {
 	return config, pair, nil
 }
 
-func (f *tlsFiles) roots() (*x509.CertPool, error) {
+func (f *tlsFiles) trust() (*trust, error) {
 	if f.ca == "" {
 		return nil, nil
 	}
 	f.mutex.Lock()
 	defer f.mutex.Unlock()
-	file, err := readPEM(f.ca)
-	roots := x509.NewCertPool()
-	if err == nil && !roots.AppendCertsFromPEM(file.blocks) {
-		err = file.lacks("certificate")
-	}
-	if err == nil {
-		f.lastRoots = roots
-	} else if f.lastRoots == nil {
+	if trusted, err := readTrust(f.ca); err == nil {
+		f.lastTrust = trusted
+	} else if f.lastTrust == nil {
 		return nil, err
 	}
-	return f.lastRoots, nil
+	return f.lastTrust, nil
 }
 
 func (f *tlsFiles) keyPair() (*tls.Certificate, error) {
