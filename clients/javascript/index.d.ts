@@ -27,7 +27,10 @@ export class Gavel {
     observe(name: string, options?: ObserveOptions): AsyncGenerator<Entry | null, void, void>;
     /** Opens a session for ephemeral keys, or for many locks to share. */
     session(options?: NamedSessionOptions): Promise<Session>;
-    /** Creates an ephemeral key, and creates it again whenever its session is lost. Values are as in put(). */
+    /**
+     * Creates an ephemeral key, and creates it again whenever its session is lost. Values are as in put().
+     * A registration keeps Node.js running only while it is creating its key.
+     */
     register(key: string, value: unknown, options?: RegisterOptions): Promise<Registration>;
 
     /** Reads a key. Resolves to null if it does not exist. */
@@ -128,7 +131,7 @@ export interface Cache {
     /** Returns a view that later changes do not affect. Use it to read several keys across an `await`. */
     snapshot(): Snapshot;
     /**
-     * Waits until the cache has reached a revision, such as that of a put.
+     * Waits until the cache has reached a revision, such as that of a put. The contents of a `file` do not count.
      * Rejects with Unavailable (`timed-out`) after `timeout`, or with the code `cancelled` if the cache is closed.
      */
     waitFor(revision: number, options?: WaitOptions): Promise<void>;
@@ -294,7 +297,7 @@ export interface ClientOptions {
      * only. The files may be replaced at run time. One that has never been usable gives the error `bad-file`.
      */
     tokenFile?: string;
-    /** The file with the trusted CAs. The default is GAVEL_CA. */
+    /** The file with the trusted CAs. The default is GAVEL_CA. A revocation list in it is ignored, with a warning. */
     ca?: string;
     /** The file with the client certificate. The default is GAVEL_CERT. */
     cert?: string;

@@ -30,6 +30,7 @@ export class Cache {
     #entries = new Map();
     #isShared = false;  // A snapshot refers to the entries, so they are copied before the next change.
     #revision = 0;
+    #isLoaded = false;  // Until then, the contents are those of the file, which may be from another cluster.
     /** @type {string | undefined} Without a position, the cache needs a new listing. */
     #position;
     /** @type {Stamp} */
@@ -102,7 +103,7 @@ export class Cache {
                 const behind = () => `the cache of "${this.#prefix}" is at revision ${this.#revision}, before ${revision}`;
                 timer = after(options.timeout ?? Infinity, () => reject(new Unavailable('timed-out', behind())));
                 wake = () => {
-                    if (this.#revision >= revision) resolve(undefined);
+                    if (this.#isLoaded && this.#revision >= revision) resolve(undefined);
                     else if (this.#closed.signal.aborted) reject(new GavelError('cancelled', `${behind()}, and is closed`));
                 };
                 this.#waiters.add(wake);
@@ -117,7 +118,7 @@ export class Cache {
     async close() {
         if (!this.#closed.signal.aborted) {
             this.#closed.abort();
-            this.#saving = this.#file?.save(() => this.snapshot());
+            if (this.#isLoaded) this.#saving = this.#file?.save(() => this.snapshot());
             this.#waiters.forEach((wake) => wake());
             this.#announce();
         }
@@ -159,6 +160,7 @@ export class Cache {
         this.#closed.signal.throwIfAborted();
         const before = this.#entries;
         this.#replace(revision, pages.flat());
+        this.#isLoaded = true;
         this.#position = position;
         if (this.#announced) this.#publish(difference(before, this.#entries), revision);
         this.#confirm(currentAt);

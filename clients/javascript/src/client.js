@@ -44,16 +44,16 @@ export class Client extends Config {
                                   'author', 'sessionName']);
         if (!isToken(options.token ?? '')) throw new TypeError('the access token must be a single line of ASCII');
         const settings = platform.settings(options);
-        const members = new Members(settings, platform.transport(settings));
-        const sequencer = new Sequencer(members, platform.randomId, options.clock ?? platform.clock);
         const {clock, author, sessionName} = options, warned = new Set();
         const warn = options.warn ?? ((message) => console.warn(`gavel: ${message}`));
+        const warnOnce = (/** @type {string} */ message) => {
+            if (!warned.has(message)) warn(message);
+            warned.add(message);
+        };
+        const members = new Members(settings, platform.transport(settings, warnOnce));
+        const sequencer = new Sequencer(members, platform.randomId, clock ?? platform.clock);
         /** @type {Context} */
-        const context = {platform, members, sequencer, oldClusterUntil: -Infinity, clock, author, sessionName, warn,
-                         warnOnce(message) {
-                             if (!warned.has(message)) warn(message);
-                             warned.add(message);
-                         }};
+        const context = {platform, members, sequencer, oldClusterUntil: -Infinity, clock, author, sessionName, warn, warnOnce};
         super(context);
         this.#context = context;
     }

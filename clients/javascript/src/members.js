@@ -203,7 +203,11 @@ export class Members {
                 const isRefused = error instanceof GavelError && error.status === 401;
                 if (!this.#transport.renew || !(isRefused || error instanceof TlsFailure)) throw error;
                 if (this.#transport.renew(request)) continue;
-                if (!isRefused || !this.#mayBeRenewedSoon(request)) throw error;
+                if (!isRefused) throw error;
+                if (!this.#mayBeRenewedSoon(request)) {
+                    this.#transport.checkToken?.();
+                    throw error;
+                }
                 await pause(RENEWAL_PAUSE, stop.signal);
             }
         }

@@ -40,6 +40,7 @@
  * @property {() => {end(): void} | undefined} [freeTurn] It exists with `turn`, and never waits.
  * @property {(request: Request) => boolean} [renew] It exists if credentials come from files. It reads them again,
  *           and returns whether they differ from those that the request last used.
+ * @property {() => void} [checkToken] It is called after a final 401, and throws if the token file is the cause.
  */
 
 /**
@@ -47,7 +48,7 @@
  * @typedef {object} Basics
  * @property {() => number} now It is monotonic, and the same in all threads.
  * @property {() => number} clock It advances while the machine is suspended.
- * @property {(settings: Settings) => Transport} transport
+ * @property {(settings: Settings, warnOnce?: (message: string) => void) => Transport} transport
  * @property {() => void} [kill]
  */
 

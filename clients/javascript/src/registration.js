@@ -6,7 +6,7 @@ import {PATIENCE, inPath} from './members.js';
 import {validateOptions} from './options.js';
 import {openSession} from './session.js';
 import {encoded} from './values.js';
-import {onAbort, pause} from './waiting.js';
+import {onAbort, pause, unlessAborted} from './waiting.js';
 
 /** @import {Cancellable, RegisterOptions} from '../index.js' */
 /** @import {Context} from './client.js' */
@@ -35,12 +35,7 @@ export class Registration {
     static async open(context, config, key, value, options) {
         inPath(key);
         const registration = new Registration(context, config, key, encoded(value), options);
-        try {
-            registration.#adopt(await registration.#create(options.signal));
-        } catch (error) {
-            await registration.close();
-            throw error;
-        }
+        await registration.#register(options.signal);
         return registration;
     }
 
@@ -102,23 +97,29 @@ export class Registration {
         }
     }
 
-    /** Puts the latest value in a session that is not lost. @param {AbortSignal} [signal] */
-    async #create(signal) {
-        if (!this.#session || this.#session.lost) {
-            const lost = this.#session;
-            this.#session = await openSession(this.#context, {ttl: this.#options.ttl, signal}, false, PATIENCE);
-            // The lost session may still exist. It is closed first, so that a delayed update cannot move the key back.
-            await lost?.close();
+    /** Puts the latest value in a new session. @param {AbortSignal} [signal] */
+    async #register(signal) {
+        const session = await openSession(this.#context, {ttl: this.#options.ttl, signal}, false, PATIENCE);
+        try {
+            // An update that is still being retried would move the key back to the lost session.
+            await unlessAborted(this.#updating, signal);
+            for (let sent; sent !== this.#value;) {
+                sent = this.#value;
+                await this.#put(session, signal);
+            }
+            signal?.throwIfAborted();
+        } catch (error) {
+            await session.close();
+            throw error;
         }
-        for (let sent; sent !== this.#value;) {
-            sent = this.#value;
-            await this.#put(this.#session, signal);
-        }
-        return this.#session;
+        // The cluster may still have the lost session. Closing it last leaves no gap in which the key is missing.
+        void this.#session?.close();
+        this.#adopt(session);
     }
 
     /** @param {Session} session */
     #adopt(session) {
+        this.#session = session;
         this.#setRegistered(true);
         onAbort(session.signal, () => {
             this.#setRegistered(false);
@@ -131,9 +132,7 @@ export class Registration {
         for (let rest = 50, hasWarned = false; !signal.aborted; rest = Math.min(2 * rest, 1000)) {
             try {
                 await pause(rest, signal);
-                const session = await this.#create(signal);
-                signal.throwIfAborted();
-                return this.#adopt(session);
+                return await this.#register(signal);
             } catch (error) {
                 if (!hasWarned && !signal.aborted) this.#context.warn(`cannot register ${this.#key} again yet: ${error}`);
                 hasWarned = true;

@@ -30,12 +30,12 @@ export const basics = {
     },
 };
 
-/** @param {Settings} settings @returns {Transport} */
-function transport(settings) {
+/** @param {Settings} settings @param {(message: string) => void} [warnOnce] @returns {Transport} */
+function transport(settings, warnOnce) {
     // The idle connections of an agent do not keep Node running.
     const pool = {keepAlive: true, maxFreeSockets: 8, timeout: LONGEST_WAIT};
     const lookup = lookupBy(settings);
-    const credentials = new Credentials(settings);
+    const credentials = new Credentials(settings, warnOnce);
     /** @type {WeakMap<object, string>} Each TLS connection maps to the contents of the files that it was made with. */
     const filesOf = new WeakMap();
     const plain = new http.Agent(pool);
@@ -75,6 +75,7 @@ function transport(settings) {
         },
         close,
         renew: settings.tokenFile || settings.ca || settings.cert ? renew : undefined,
+        checkToken: () => credentials.checkToken(),
     };
 }
 

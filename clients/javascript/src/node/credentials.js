@@ -4,19 +4,23 @@
 import {X509Certificate, createPrivateKey} from 'node:crypto';
 import {existsSync, readFileSync, statSync} from 'node:fs';
 
+import {isToken} from '../endpoints.js';
 import {GavelError} from '../errors.js';
-import {authoritiesIn, chainIn, keyIn, textOf} from './pem.js';
+import {authoritiesIn, chainIn, hasRevocationList, keyIn, textOf} from './pem.js';
 
 /** @import {LastGood, Settings} from '../platform.js' */
 
 const TOKEN = /^gavel_[\da-f]{16}_[\da-f]{32,128}$/i;
+const NO_TOKEN = 'must contain exactly one token of the form gavel_ID_SECRET';
 
 export class Credentials {
     #settings;
     #lastGood;
+    #warnOnce;
 
-    /** @param {Settings} settings */
-    constructor(settings) {
+    /** @param {Settings} settings @param {(message: string) => void} [warnOnce] */
+    constructor(settings, warnOnce) {
+        this.#warnOnce = warnOnce;
         this.#settings = settings;
         this.#lastGood = settings.lastGood ??= {};
     }
@@ -25,14 +29,34 @@ export class Credentials {
         const {token, tokenFile} = this.#settings;
         if (!tokenFile) return token;
         // A pipe can be read only once.
-        return this.#latest('token', (last) => last && !statSync(tokenFile).isFile() ? last : read(tokenFile, tokenIn));
+        return this.#latest('token', (last) =>
+            last && !statSync(tokenFile).isFile() ? last : read(tokenFile, (bytes) => tokenIn(bytes, last)));
+    }
+
+    /** Throws if the token file is the cause of a 401. */
+    checkToken() {
+        const {tokenFile} = this.#settings;
+        if (tokenFile && !TOKEN.test(this.token() ?? '')) throw new GavelError('bad-file', `${tokenFile} ${NO_TOKEN}`);
     }
 
     // Returns options for tls.connect().
     tls() {
         const {ca, cert, certKey} = this.#settings;
-        return {...(ca && {ca: this.#latest('ca', () => read(ca, authoritiesIn)), allowPartialTrustChain: true}),
+        return {...(ca && {ca: this.#latest('ca', () => this.#readAuthorities(ca)), allowPartialTrustChain: true}),
                 ...(cert && this.#latest('pair', () => readPair(cert, certKey)))};
+    }
+
+    /**
+     * The option `crl` of Node is unsuitable: it rejects every certificate if a list is overdue, or if a CA has none.
+     * @param {string} path
+     */
+    #readAuthorities(path) {
+        return read(path, (bytes) => {
+            if (hasRevocationList(bytes)) {
+                this.#warnOnce?.(`${path} contains a revocation list, which this library ignores: it accepts revoked certificates`);
+            }
+            return authoritiesIn(bytes);
+        });
     }
 
     /**
@@ -68,11 +92,15 @@ function readPair(certFile, keyFile) {
     throw errors[0];
 }
 
-/** @param {Buffer} bytes */
-function tokenIn(bytes) {
+/**
+ * A proxy may accept a token of another form. After a Gavel token, such a text is a half-written file.
+ * @param {Buffer} bytes
+ */
+function tokenIn(bytes, last = '') {
     const token = textOf(bytes);
-    if (!TOKEN.test(token)) throw new Error(token ? 'must contain exactly one token of the form gavel_ID_SECRET' : 'is empty');
-    return token.toLowerCase();
+    if (TOKEN.test(token)) return token.toLowerCase();
+    if (!token || !isToken(token) || TOKEN.test(last)) throw new Error(token ? NO_TOKEN : 'is empty');
+    return token;
 }
 
 /** @param {string} path @param {(bytes: Buffer) => string} parse */

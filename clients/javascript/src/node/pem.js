@@ -35,6 +35,11 @@ export function authoritiesIn(bytes) {
 }
 
 /** @param {Buffer} bytes */
+export function hasRevocationList(bytes) {
+    return blocksIn(bytes).some(({label}) => label.endsWith('CRL'));
+}
+
+/** @param {Buffer} bytes */
 export function keyIn(bytes) {
     const block = blocksIn(bytes).find(({label}) => label.endsWith('PRIVATE KEY'));
     if (!block) throw new Error('contains no PEM private key');
