@@ -31,15 +31,17 @@ class CacheReader:
 
     def get(self, key: str) -> Entry | None:
         """Returns the entry of a full key, or None. Use snapshot() to read several at one revision."""
-        return self._replica.contents.get(key)
+        return self._replica.read().get(key)
 
     def snapshot(self) -> Snapshot:
         """Returns all entries at one revision. Later changes do not affect the result."""
-        return self._replica.contents.snapshot()
+        return self._replica.read().snapshot()
 
 
 class Cache(CacheReader):
-    """Holds a local copy of the keys with a prefix. `with` closes it. In a forked child it is stale."""
+    """Holds a local copy of the keys with a prefix. `with` closes it.
+
+    In a forked child it is stale, with the error `forked`, and the first read logs a warning."""
 
     def __enter__(self) -> Self:
         return self

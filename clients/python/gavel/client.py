@@ -35,7 +35,7 @@ T = TypeVar('T')
 
 
 class Gavel:
-    """Talks to one cluster. It is thread-safe and remains usable after a fork. Times are in seconds.
+    """Talks to one cluster. It is thread-safe, survives a fork and can be pickled. Times are in seconds.
 
     Omitted arguments default to GAVEL_ENDPOINTS, GAVEL_TOKEN_FILE, GAVEL_CA, GAVEL_CERT and
     GAVEL_CERT_KEY, unless `use_environment` is False. `author` is the default author of writes, and

@@ -69,19 +69,11 @@ class Connection:
 
     @staticmethod
     async def open(endpoint: Endpoint, tls: ssl.SSLContext | None, limits: Limits) -> 'Connection':
-        *others, last = await endpoint.addresses(limits.stop, limits.seconds())
-        for address in others:
-            with contextlib.suppress(OSError):
-                return await Connection._open(address, endpoint.host, tls, limits)
-        return await Connection._open(last, endpoint.host, tls, limits)
-
-    @staticmethod
-    async def _open(address: Address, host: str, tls: ssl.SSLContext | None, limits: Limits) -> 'Connection':
-        connection = Connection(socket.socket(address[0]), tls)
+        connection = await Connection._reach(endpoint, tls, limits)
         try:
-            await connection._connect(address[1], limits)
             if tls:
-                link = tls.wrap_socket(connection._link, server_hostname=host, do_handshake_on_connect=False)
+                link = tls.wrap_socket(connection._link, server_hostname=endpoint.host,
+                                       do_handshake_on_connect=False)
                 private_sockets.add(link)
                 connection._link = link
                 with limits.stop.watching(link):
@@ -90,6 +82,24 @@ class Connection:
             connection.close()
             raise
         return connection
+
+    @staticmethod
+    async def _reach(endpoint: Endpoint, tls: ssl.SSLContext | None, limits: Limits) -> 'Connection':
+        """Connects to the first address that accepts. Another one's refusal would hide a TLS failure."""
+        async def connect(address: Address) -> Connection:
+            connection = Connection(socket.socket(address[0]), tls)
+            try:
+                await connection._connect(address[1], limits)
+            except BaseException:
+                connection.close()
+                raise
+            return connection
+
+        *others, last = await endpoint.addresses(limits.stop, limits.seconds())
+        for address in others:
+            with contextlib.suppress(OSError):
+                return await connect(address)
+        return await connect(last)
 
     def close(self) -> None:
         self._link.close()
@@ -143,7 +153,10 @@ class Connection:
         # A member that closes early has often sent its reason: a body is too large, or a TLS alert.
         with contextlib.suppress(ConnectionError, ssl.SSLEOFError):
             while rest:
-                rest = rest[await self._retry(lambda: self._link.send(rest[:CHUNK]), True, limits):]
+                if not (sent := await self._retry(lambda: self._link.send(rest[:CHUNK]), True, limits)):
+                    # A TLS socket of gevent returns 0 instead of raising SSLWantWriteError.
+                    await limits.stop.ready(self._link, True, limits.seconds())
+                rest = rest[sent:]
         return not rest
 
     async def _receive(self, limits: Limits) -> None:

@@ -19,6 +19,7 @@ OLD_CLUSTER_TIME = 60.0
 class Context:
     def __init__(self, endpoints: list[Endpoint], credentials: Credentials, clock: Clock, author: str | None,
                  session_name: str | None) -> None:
+        self._settings = endpoints, credentials, clock, author, session_name
         self.clock, self.author, self._session_name = clock, author, session_name
         self.members = Members(endpoints, credentials, share=16)
         # Keep-alives have their own connections. Other requests cannot move them back to a failed member.
@@ -30,6 +31,10 @@ class Context:
         self.old_cluster_until = -math.inf
         # Until this clock time, it counts as too old for linearizable polls.
         self.plain_polls_until = -math.inf
+
+    def __reduce__(self) -> tuple[object, ...]:
+        """A pickled client, as multiprocessing passes it, has only the settings."""
+        return Context, self._settings
 
     def session_name(self) -> str:
         return self._session_name or f'{socket.gethostname()}:{os.getpid()}'[-200:]

@@ -96,6 +96,10 @@ class Credentials:
         self._accepted_token: str | None = None
         self._rejection: tuple[object, float] | None = None  # This says what is rejected, and since when.
 
+    def __reduce__(self) -> tuple[object, ...]:
+        """A pickle has the paths, but no secret."""
+        return Credentials, (self.token_file, self._ca, self._cert, self._cert_key, {})
+
     def token(self) -> str | None:
         """Another text than a token is also sent, because a proxy or an open cluster may accept it."""
         if self.token_file:

@@ -16,6 +16,9 @@ OWN_SOCKET = '/run/gavel/gaveld.sock'
 Address = tuple[socket.AddressFamily, Any]
 # Connections to one host share a running lookup, so that a slow DNS server occupies one thread.
 _lookups = PerProcess[dict[tuple[str, int], Future[list[Address]]]](dict)
+# These are the results of the latest successful lookups. They are used while a lookup is slow.
+_known: dict[tuple[str, int], list[Address]] = {}
+SLOW_LOOKUP = 0.2
 
 
 class Endpoint:
@@ -48,11 +51,16 @@ class Endpoint:
         lookups, name = _lookups.get(), (self.host, self.port)
         if not (lookup := lookups.get(name)) or lookup.done():
             lookup = lookups[name] = in_thread(self._resolve)
+        if known := _known.get(name):
+            with contextlib.suppress(TimeoutError):
+                return await stop.result(lookup, min(seconds, SLOW_LOOKUP))
+            return known
         return await stop.result(lookup, seconds)
 
     def _resolve(self) -> list[Address]:
         found = socket.getaddrinfo(self.host, self.port, type=socket.SOCK_STREAM)
-        return [(each[0], each[4]) for each in found]
+        addresses = _known[self.host, self.port] = [(each[0], each[4]) for each in found]
+        return addresses
 
 
 def choose_endpoints(given: str | Sequence[str] | None, credentials: Credentials,

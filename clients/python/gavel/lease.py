@@ -316,9 +316,9 @@ async def open_by_acquire(context: Context, request: Request, ttl: float, patien
 
     grant = await context.sequencer.write(request, patience, _opening_limit(context, ttl, patience), stop,
                                           undo=lambda late: lease_of(late).close())
-    lease = lease_of(grant)
+    lease, token = lease_of(grant), int(grant.json()['token'])
     await lease.start(request.member)
-    return lease, int(grant.json()['token'])
+    return lease, token
 
 
 def _attempt_limit(ttl: float) -> float:

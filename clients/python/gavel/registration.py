@@ -3,6 +3,7 @@ import contextlib
 import logging
 import math
 import os
+import sys
 from collections.abc import Callable
 from concurrent.futures import Future
 from typing import Self
@@ -62,7 +63,10 @@ class Registrar:
     async def close(self) -> None:
         if self._keeping and os.getpid() == self._pid:
             self._stop.set()
-            await Stop().result(self._keeping)
+            if not sys.is_finalizing():
+                await Stop().result(self._keeping)
+            elif self._lease:  # The background Loop no longer runs.
+                await self._lease.close()
 
     async def _put(self, lease: Lease, stop: Stop) -> None:
         body, content_type = self._value

@@ -4,6 +4,7 @@ import functools
 import logging
 import math
 import os
+import sys
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -11,7 +12,7 @@ from concurrent.futures import Future
 from typing import Literal
 
 from .cache_file import CacheFile
-from .callbacks import Call, Dispatcher, in_background, log_later
+from .callbacks import Call, Dispatcher, in_background, log, log_later
 from .clock import Stamp
 from .config import Change
 from .contents import Contents
@@ -50,11 +51,19 @@ class Replica:
         self._waiters: set[Stop] = set()
         self._mutex = threading.RLock()  # This orders the reports of states.
         self._reported: State | None = None
+        self._reader_pid = self._pid
+
+    def read(self) -> Contents:
+        """Warns once in each forked child, where no coroutine reports that the cache is stale."""
+        if self._reader_pid != (pid := os.getpid()) and not self._is_stopped:
+            self._reader_pid = pid
+            log.warning('the cache of %r is stale: %s', self._prefix, self._cause())
+        return self.contents
 
     def state(self) -> State:
         if self._is_stopped:
             return 'stopped'
-        return 'ready' if self._freshness() > 0 and os.getpid() == self._pid else 'stale'
+        return 'ready' if self._freshness() > 0 and not self._is_inherited() else 'stale'
 
     def error(self) -> GavelError | None:
         return self._cause() if self.state() == 'stale' else None
@@ -84,7 +93,8 @@ class Replica:
 
     def close(self) -> Future[None] | None:
         """Returns the future of the last write to the file, if there is one."""
-        if self._is_stopped or os.getpid() != self._pid:
+        # At the exit of the interpreter, a stopped thread may be in the middle of a write.
+        if self._is_stopped or self._is_inherited() or sys.is_finalizing():
             self._is_stopped = True
             return None
         self._stop()
@@ -100,6 +110,8 @@ class Replica:
             while not self._is_loaded or self.contents.revision < revision:
                 if self._is_stopped:
                     raise Cancelled('cancelled', f'the cache of {self._prefix!r} is closed')
+                if self._is_inherited():
+                    raise _inherited()
                 if time.monotonic() >= end:
                     raise CacheTimeout('timed-out', f'the cache of {self._prefix!r} is {self.state()} at '
                                        f'revision {self.contents.revision}, and has not reached {revision}')
@@ -119,7 +131,10 @@ class Replica:
         return FRESHNESS - self._covers.age() if self._covers else 0
 
     def _cause(self) -> GavelError | None:
-        return self._watch.poller.failure or self._failure
+        return _inherited() if self._is_inherited() else self._watch.poller.failure or self._failure
+
+    def _is_inherited(self) -> bool:
+        return os.getpid() != self._pid
 
     def _wake_waiters(self) -> None:
         for waiter in self._waiters.copy():
@@ -212,3 +227,7 @@ class Replica:
                 while (left := due - time.monotonic()) > 0 or not self._has_unsaved_changes:
                     await self._saving.pause(left if left > 0 else math.inf)
                 await self._save(file, self._saving)
+
+
+def _inherited() -> GavelError:
+    return GavelError('forked', 'a cache follows no changes in a forked child: open it after the fork')

@@ -10,6 +10,7 @@ import itertools
 import math
 import select
 import socket
+import sys
 import threading
 import time
 from collections import deque
@@ -176,7 +177,9 @@ class Stop:
 
 
 def in_thread(work: Callable[[], T]) -> Future[T]:
-    """Runs a function that may block on a new thread. The threads of a pool would delay the exit."""
+    """Runs a function that may block on a new thread, or on this one if no thread can be started.
+
+    The threads of a pool would delay the exit."""
     future: Future[T] = Future()
 
     def complete() -> None:
@@ -185,7 +188,11 @@ def in_thread(work: Callable[[], T]) -> Future[T]:
         except BaseException as error:
             future.set_exception(error)
 
-    threading.Thread(target=complete, daemon=True).start()
+    if not sys.is_finalizing():  # Thread.start() would never return.
+        with contextlib.suppress(RuntimeError):
+            threading.Thread(target=complete, daemon=True).start()
+            return future
+    complete()
     return future
 
 
@@ -241,8 +248,10 @@ class Loop:
     def _run(self, bell: socket.socket, heard: socket.socket) -> None:
         _loop_threads.get().add(threading.get_ident())
         try:
+            with self._mutex:
+                is_needed = self._bell is bell  # After a Ctrl-C within _start(), another thread takes over.
             with bell, heard:
-                while self._turn(heard):
+                while is_needed and self._turn(heard):
                     pass
         finally:
             _loop_threads.get().remove(threading.get_ident())
@@ -308,6 +317,8 @@ watchdog = PerProcess(lambda: Loop('gavel-watchdog'))
 def call_in_background(work: Callable[[Stop], Work[T]], undo: Callable[[], object] | None = None) -> T:
     """Runs a coroutine on the background Loop and waits for it. Ctrl-C cancels it, or undoes its success."""
     stop = Stop()
+    if sys.is_finalizing():  # Only this thread still runs.
+        return run(work(stop))
     future = background.get().spawn(work(stop))
     try:
         future.exception()

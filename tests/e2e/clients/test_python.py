@@ -3,6 +3,8 @@ import contextlib
 import os
 import shutil
 import signal
+import socket
+import ssl
 import subprocess
 import sys
 import textwrap
@@ -13,8 +15,10 @@ import pytest
 
 from e2e.clients.driver import PYTHON, Setup, one_member, setup_for
 from support.asking import await_that
+from support.authority import Authority
 from support.checkout import ROOT
 from support.run import Run
+from support.tls import LOOPBACK
 
 pytestmark = pytest.mark.unsanitized('it measures fractions of short TTLs')
 
@@ -343,6 +347,113 @@ def test_responses_that_a_proxy_has_framed_differently_are_read(run: Run) -> Non
             assert Gavel(f'localhost:{server.getsockname()[1]}').get('key', timeout=5).text == 'value'
             '''):
         pass
+
+
+def test_a_slow_name_server_does_not_make_the_cluster_unreachable(run: Run) -> None:
+    with setup_for(run, 'python', cluster=one_member) as setup, program(setup, '''
+        import socket
+        port, resolve = os.environ['GAVEL_ENDPOINTS'].split(':')[1], socket.getaddrinfo
+        def slowly(host, service, **options):
+            time.sleep(3)  # This exceeds the limit for connecting.
+            return resolve('127.0.0.1', port, **options)
+        socket.getaddrinfo = slowly
+        assert Gavel('localhost:1,localhost:2,localhost:3').get('key') is None
+            '''):
+        pass
+
+
+def test_a_second_address_does_not_hide_a_tls_failure(run: Run) -> None:
+    with setup_for(run, 'python', cluster=one_member) as setup, program(setup, '''
+        import socket, ssl
+        from unittest import TestCase
+        (unused := socket.socket()).bind(('127.0.0.1', 0))
+        ports = os.environ['GAVEL_ENDPOINTS'].split(':')[1], unused.getsockname()[1]
+        found = [socket.getaddrinfo('127.0.0.1', port)[0] for port in ports]
+        socket.getaddrinfo = lambda *_, **options: found
+        with TestCase().assertRaises(Unavailable) as caught:
+            Gavel('https://localhost').get('key', timeout=1)
+        assert not isinstance(caught.exception.__cause__, ConnectionRefusedError)
+            '''):
+        pass
+
+
+def test_blocks_that_end_while_the_interpreter_exits_release_everything(run: Run, tmp_path: Path) -> None:
+    with setup_for(run, 'python', cluster=one_member) as setup:
+        with program(setup, f'''
+            gavel = Gavel(os.environ['GAVEL_ENDPOINTS'].replace('127.0.0.1', 'localhost'))
+            def rows():
+                with gavel.lock('deploy', ttl=60), gavel.register('key', 'value', ttl=60):
+                    with gavel.cache('key', file='{tmp_path}/cache.json', on_state=print):
+                        yield
+            next(unfinished := rows())
+            gavel.close()  # The release needs a new connection, as it does after a long hold.
+                '''):
+            pass
+        assert not setup.sessions()
+
+
+def test_a_client_can_be_passed_to_another_process(run: Run) -> None:
+    with setup_for(run, 'python', cluster=one_member) as setup, program(setup, '''
+        from concurrent.futures import ProcessPoolExecutor
+        gavel = Gavel(author='parent')
+        with gavel.lock('deploy'), ProcessPoolExecutor(1) as pool:
+            pool.submit(gavel.put, 'key', 'value').result()
+        assert gavel.history('key')[0].author == 'parent'
+            '''):
+        pass
+
+
+def test_a_cache_in_a_forked_child_says_why_it_is_stale(run: Run) -> None:
+    with setup_for(run, 'python', cluster=one_member) as setup, program(setup, '''
+        from unittest import TestCase
+        cache = Gavel().cache('app/')
+        if (child := os.fork()) == 0:
+            with TestCase().assertLogs('gavel') as logs:
+                cache.get('app/a'), cache.snapshot()
+            assert len(logs.output) == 1 and cache.error.code == 'forked'
+            TestCase().assertRaisesRegex(GavelError, '^forked', cache.wait_for, cache.revision + 1, 5)
+            os._exit(0)
+        assert os.waitpid(child, 0)[1] == 0 and cache.error is None
+            '''):
+        pass
+
+
+def test_ctrl_c_at_the_start_of_a_shared_thread_leaves_only_one(run: Run) -> None:
+    with setup_for(run, 'python', cluster=one_member) as setup, program(setup, '''
+        from unittest import TestCase, mock
+        start, started = threading.Thread.start, []
+        def interrupted(thread):
+            start(thread)
+            started.append(thread)
+            raise KeyboardInterrupt
+        with mock.patch.object(threading.Thread, 'start', interrupted):
+            TestCase().assertRaises(KeyboardInterrupt, Gavel().lock, 'deploy')
+        with Gavel().lock('deploy', timeout=0):
+            started[0].join(5)
+            assert not started[0].is_alive()
+            '''):
+        pass
+
+
+def test_under_gevent_a_tls_write_to_a_frozen_member_times_out(run: Run, tmp_path: Path) -> None:
+    signed = Authority(tmp_path / 'ca').sign('member', LOOPBACK)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(signed.with_suffix('.crt'), signed.with_suffix('.key'))
+    with socket.create_server(('127.0.0.1', 0)) as server:
+        server.settimeout(30)
+        source = textwrap.dedent(f'''
+            from gevent import monkey
+            monkey.patch_all()
+            import gavel, unittest
+            client = gavel.Gavel('127.0.0.1:{server.getsockname()[1]}', ca='{signed.with_suffix('.crt')}')
+            unittest.TestCase().assertRaises(gavel.Unavailable, client.put, 'k', bytes(20 << 20), timeout=2)
+            ''')
+        with subprocess.Popen([sys.executable, '-c', source], env={**os.environ, **PYTHON}) as process:
+            try:
+                with context.wrap_socket(server.accept()[0], server_side=True):
+                    assert process.wait(15) == 0
+            finally:
+                process.kill()
 
 
 def test_the_fixtures_start_and_stop_a_member_whatever_the_environment_says(run: Run, tmp_path: Path) -> None:
