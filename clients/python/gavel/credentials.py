@@ -1,6 +1,7 @@
 """Reads the files with the access token, certificates and key, which may be renewed at any time."""
 import base64
 import contextlib
+import logging
 import os
 import re
 import ssl
@@ -9,6 +10,7 @@ import time
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 
+from .callbacks import log_later
 from .errors import GavelError
 
 # Credentials that have worked are tried for this long after a 401, because a renewal may be in progress.
@@ -92,7 +94,7 @@ class Credentials:
         self.has_tls = bool(self._ca or self._cert)
         self._token: str | None = None
         self._tls: tuple[dict[str, str], ssl.SSLContext] | None = None  # This has the texts of the files.
-        self._has_worked = False
+        self._has_worked = self._has_warned_of_list = False
         self._accepted_token: str | None = None
         self._rejection: tuple[object, float] | None = None  # This says what is rejected, and since when.
 
@@ -166,6 +168,12 @@ class Credentials:
                     context.load_verify_locations(path)
             except OSError as error:
                 raise _bad_file(self._ca, f'cannot be used: {error}') from None
+            # The ssl module would reject every certificate if a list is overdue, or if a CA has none.
+            has_list = any(begin[1].endswith('CRL') for begin in _BEGIN.finditer(texts[self._ca]))
+            if has_list and not self._has_warned_of_list:
+                self._has_warned_of_list = True
+                log_later(logging.WARNING, '%s contains a revocation list, which this library ignores: it '
+                          'accepts revoked certificates', self._ca)
         if self._cert:
             _load_key_pair(context, self._cert, keys, texts)
         return context

@@ -456,6 +456,20 @@ def test_under_gevent_a_tls_write_to_a_frozen_member_times_out(run: Run, tmp_pat
                 process.kill()
 
 
+def test_an_ignored_revocation_list_causes_a_warning(run: Run, tmp_path: Path) -> None:
+    authority = Authority(tmp_path / 'ca')
+    listed = authority.revoke(authority.sign('member').with_suffix('.crt'))
+    (tmp_path / 'trusted.crt').write_bytes(authority.file.read_bytes() + listed.read_bytes())
+    with setup_for(run, 'python', cluster=one_member) as setup, program(setup, f'''
+        import logging.handlers, queue
+        from unittest import TestCase
+        logging.getLogger('gavel').addHandler(logging.handlers.QueueHandler(records := queue.Queue()))
+        TestCase().assertRaises(Unavailable, Gavel(ca='{tmp_path}/trusted.crt').get, 'key', timeout=0.2)
+        assert 'revocation list' in records.get(timeout=10).message
+            '''):
+        pass
+
+
 def test_the_fixtures_start_and_stop_a_member_whatever_the_environment_says(run: Run, tmp_path: Path) -> None:
     (tmp_path / 'conftest.py').write_text('pytest_plugins = ["gavel.testing"]\n')
     (tmp_path / 'test_program.py').write_text(textwrap.dedent('''
