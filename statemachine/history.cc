@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/invariant.h"
+#include "base/prefetch.h"
 
 namespace gavel::statemachine {
 
@@ -106,6 +107,12 @@ void History::forget_oldest(Step& step) {
     } else {
         step.rows.erase(history_row(oldest.revision), oldest.hash);
     }
+    // The next commands need these, which have long left the cache.
+    if (changes_.size() < 4) return;
+    if (const auto& value = first_value(*changes_[0].change)) prefetch(value->key.data(), 1);
+    prefetch_shared(first_value(*changes_[1].change));
+    prefetch(changes_[2].change->events.data(), sizeof(Event));
+    prefetch_shared(changes_[3].change);
 }
 
 void History::finish_load(Revision floor) {

@@ -190,6 +190,8 @@ void Versions::move_boundary() {
         turn->is_older = true;
         older_.add(share_item_of(*turn));
         newest_older_ = turn;
+        if (const auto next = std::next(turn); next != turns_.end())
+            prefetch(next->record, sizeof(Record));
     }
     while (newest_older_ &&
            bytes_ - older_.weight() + (*newest_older_)->bytes <= newest_bytes_max) {
@@ -200,6 +202,33 @@ void Versions::move_boundary() {
     }
 }
 
+// Old pieces have long left the processor's cache, and each is several pointers deep. Each loop
+// fetches one level of all of them, instead of waiting for one after the other.
+std::vector<Versions::Record*> Versions::records_of(
+    const std::vector<FairShare::Item>& items) const {
+    std::vector<Record*> records;
+    records.reserve(items.size());
+    for (const auto& item : items) prefetch(item.name.data(), 1);
+    for (const auto& item : items) prefetch(guess(item.name), sizeof(Record));
+    for (const auto& item : items)
+        records.emplace_back(records_.find(item.name)->get())->prefetch_parts();
+    for (const Record* record : records) {
+        prefetch_shared(record->past.front().version);
+        prefetch(&*record->past.front().turn, sizeof(Turn));
+    }
+    for (const Record* record : records) {
+        const Piece& first = record->past.front();
+        if (const auto* value = std::get_if<Ptr<KeyValue>>(&first.version->change))
+            prefetch_shared(*value);
+        if (first.turn != turns_.begin()) prefetch(&*std::prev(first.turn), 1);
+    }
+    for (const Record* record : records) {
+        if (const auto* value = std::get_if<Ptr<KeyValue>>(&record->past.front().version->change))
+            (*value)->value.prefetch_head();
+    }
+    return records;
+}
+
 std::size_t Versions::evict(Step& step, std::size_t most) {
     if (step.level < fair_history_level || !newest_older_) {
         forget_next(step);
@@ -207,9 +236,11 @@ std::size_t Versions::evict(Step& step, std::size_t most) {
     }
     auto items = older_.victims().items;
     items.resize(std::min(items.size(), most));
+    older_.remove_together(items);
     GapSummary all;
-    for (const FairShare::Item& item : items) {
-        const GapSummary gap = take_first(step, **records_.find(item.name));
+    for (Record* record : records_of(items)) {
+        record->past.front().turn->is_older = false;
+        const GapSummary gap = take_first(step, *record);
         if (gap.pattern) all.add(*gap.pattern, gap.through);
     }
     raise_floor(step, all);

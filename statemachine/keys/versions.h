@@ -46,7 +46,7 @@ public:
         TimeMs over_at{};
         Record* record{};
         std::uint64_t bytes{};
-        bool is_older{};  // It is outside the newest quarter, and in `older_`.
+        mutable bool is_older{};  // It is outside the newest quarter, and in `older_`.
     };
     struct Piece {
         Ptr<PastVersion> version{};
@@ -133,6 +133,7 @@ private:
     void add(Step& step, Record& record, KeyRecord change);
     void put_in_order();
     void move_boundary();
+    std::vector<Record*> records_of(const std::vector<FairShare::Item>& items) const;
     // Returns the gap that this leaves, which is empty unless the key's last deletion is gone.
     GapSummary take_first(Step& step, Record& record);
     void raise_floor(Step& step, const GapSummary& gap);

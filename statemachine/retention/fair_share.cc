@@ -1,6 +1,7 @@
 #include "statemachine/retention/fair_share.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/invariant.h"
@@ -56,23 +57,33 @@ void FairShare::add(const Item& item) {
     split_if_heavy(*node, depth);
 }
 
-void FairShare::remove(const Item& item) {
-    root_.weight -= item.weight;
-    Node* node = &root_.child(static_cast<char>(item.category));
+void FairShare::remove_together(std::span<const Item> items) {
+    const std::string_view name = items.front().name;
+    std::uint64_t weight = 0;
+    for (const Item& item : items) weight += item.weight;
+    root_.weight -= weight;
+    Node* node = &root_.child(static_cast<char>(items.front().category));
     for (std::size_t depth = 0;; ++depth) {
-        node->weight -= item.weight;
+        node->weight -= weight;
         // Merging only at half a group keeps a node from splitting and merging in turns.
         if (node->is_split && node->weight <= group_weight_ / 2) node->merge();
-        if (!node->is_split || depth == item.name.size()) break;
-        Node& child = node->child(item.name[depth]);
-        if (child.weight == item.weight) {
-            node->children.erase(static_cast<unsigned char>(item.name[depth]));
+        if (!node->is_split || depth == name.size()) break;
+        Node& child = node->child(name[depth]);
+        if (child.weight == weight) {
+            node->children.erase(static_cast<unsigned char>(name[depth]));
             return;
         }
         node = &child;
     }
-    const std::size_t removed = node->items.erase(item);
-    invariant(removed == 1, "only an item that was added is removed");
+    const auto first = node->items.find(items.front());
+    invariant(first != node->items.end(), "only an item that was added is removed");
+    const auto last = node->items.upper_bound(items.back());
+    if (static_cast<std::size_t>(std::distance(first, last)) == items.size()) {
+        node->items.erase(first, last);
+        return;
+    }
+    // A merge has put other items between them.
+    for (const Item& item : items) node->items.erase(item);
 }
 
 FairShare::Victims FairShare::victims() {

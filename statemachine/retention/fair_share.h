@@ -6,6 +6,7 @@
 #include <compare>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -43,7 +44,9 @@ public:
     explicit FairShare(std::uint64_t group_weight) : group_weight_(group_weight) {}
 
     void add(const Item& item);
-    void remove(const Item& item);
+    void remove(const Item& item) { remove_together({&item, 1}); }
+    // Removes the first items of the latest victims() in one pass.
+    void remove_together(std::span<const Item> items);
     std::uint64_t weight() const { return root_.weight; }
 
     // Returns the heaviest prefix and its oldest items: a quarter of a group, and at least one.
@@ -54,12 +57,13 @@ private:
     // A node holds all items with its prefix until they outweigh a group. It is then split: it
     // keeps the items whose name equals the prefix, and passes the others to its children.
     struct Node {
-        using Children = boost::container::flat_map<unsigned char, std::unique_ptr<Node>>;
+        // Most nodes have one child, which is then stored inline.
+        using Children = boost::container::small_flat_map<unsigned char, std::unique_ptr<Node>, 1>;
 
         std::uint64_t weight{};  // This includes the children.
         bool is_split{};
-        absl::btree_set<Item> items{};
         Children children{};
+        absl::btree_set<Item> items{};
 
         Node& child(char byte);
         void merge();

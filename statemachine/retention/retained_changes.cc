@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/invariant.h"
+#include "base/prefetch.h"
 
 namespace gavel::statemachine {
 namespace {
@@ -33,6 +34,13 @@ FairShare::Item item_of(const StoredChange& stored) {
 }
 
 }  // namespace
+
+const Ptr<KeyValue>& first_value(const Change& change) {
+    static const Ptr<KeyValue> none;
+    const auto* put =
+        change.events.empty() ? nullptr : std::get_if<KeyPutEvent>(&change.events.front().body);
+    return put != nullptr ? put->value : none;
+}
 
 RetainedChanges::RetainedChanges(const Limits& limits)
     : limits_(limits),
@@ -71,7 +79,6 @@ void RetainedChanges::discard_if(Step& step, const std::function<bool(const Chan
 
 Ptr<Change> RetainedChanges::take(Step& step, Revision revision) {
     const auto at = changes_.find(revision);
-    share_.remove(item_of(at->second));
     step.rows.erase(history_row(revision), at->second.hash);
     Ptr<Change> change = std::move(at->second.change);
     changes_.erase(at);
@@ -79,6 +86,7 @@ Ptr<Change> RetainedChanges::take(Step& step, Revision revision) {
 }
 
 void RetainedChanges::discard(Step& step, Revision revision) {
+    share_.remove(item_of(changes_.at(revision)));
     const Ptr<Change> change = take(step, revision);
     for (const Event& event : change->events)
         gaps_.record(step, pattern_of(subject_of(event.body)), revision);
@@ -88,16 +96,25 @@ void RetainedChanges::discard(Step& step, Revision revision) {
 // names, too. Each of those gets a gap of its own, so that its neighbours are not affected.
 void RetainedChanges::discard_from_heaviest(Step& step) {
     const auto [prefix, items] = share_.victims();
+    share_.remove_together(items);
+    // These changes have long left the processor's cache. Each loop fetches one level of all of
+    // them.
+    std::vector<Ptr<Change>> taken;
+    for (const FairShare::Item& item : items)
+        prefetch_shared(taken.emplace_back(take(step, item.age)));
+    for (const auto& change : taken) prefetch(change->events.data(), sizeof(Event));
+    for (const auto& change : taken) prefetch_shared(first_value(*change));
+    for (const FairShare::Item& item : items) prefetch(item.name.data(), 1);
+
     std::array<GapSummary, kind_letters.size()> summaries;
-    for (const FairShare::Item& item : items) {
-        const Ptr<Change> change = take(step, item.age);
+    for (const auto& change : taken) {
         for (const Event& event : change->events) {
             const Subject subject = subject_of(event.body);
             if (subject.name.starts_with(prefix)) {
                 summaries.at(static_cast<std::size_t>(subject.kind))
-                    .add(pattern_of(subject), item.age);
+                    .add(pattern_of(subject), change->revision);
             } else {
-                gaps_.record(step, pattern_of(subject), item.age);
+                gaps_.record(step, pattern_of(subject), change->revision);
             }
         }
     }

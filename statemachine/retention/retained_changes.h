@@ -23,6 +23,9 @@ struct StoredChange {
     std::uint64_t bytes{};  // This is its footprint().
 };
 
+// Returns the value that the first event of the change puts, or null.
+const Ptr<KeyValue>& first_value(const Change& change);
+
 // The older part of the watch history, from level 8 on. It takes the changes that leave the recent
 // part, and discards those of the heaviest prefix first. A watch can resume across it as long as no
 // gap matches its filter. A change counts towards the name of its first event.
@@ -48,7 +51,7 @@ public:
     void check_invariants(Revision recent_floor) const;
 
 private:
-    // Removes the change. The caller records the gaps.
+    // Removes the change. The caller updates the share and the gaps.
     Ptr<Change> take(Step& step, Revision revision);
     void discard(Step& step, Revision revision);
     void discard_from_heaviest(Step& step);

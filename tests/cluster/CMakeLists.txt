@@ -1,6 +1,7 @@
 # These tests start real processes on loopback. They mostly wait, so they run in parallel.
 gavel_test_binary(cluster *.cc gavel-cli gavel-persistence gavel-simulation ${json}
   OPTIMISED FULL All/Page.* ClusterBackupTakenSlowly.* ClusterLog.* ClusterQuota.* ClusterSnapshot.*
+  ClusterWatchHistory.*
     ClusterWatchSnapshot.* ClusterHistory.* Failover.* LockRuns.*)
 add_dependencies(cluster gaveld gavel)
 # Each section of a page is a test. A changed page triggers a link, which discovers them again.

@@ -72,10 +72,9 @@ TEST(FairShare, ChoosesVictimsByItsContentsAlone) {
             const auto expected = victims_by_definition(items, group_weight);
             ASSERT_EQ(victims.prefix, expected.prefix) << "seed " << seed;
             ASSERT_TRUE(victims.items == expected.items) << "seed " << seed;
-            for (const auto& gone : prng.chance(50) ? victims.items : std::vector{*items.begin()}) {
-                share.remove(gone);
-                items.erase(gone);
-            }
+            const auto removed = prng.chance(50) ? victims.items : std::vector{*items.begin()};
+            share.remove_together(removed);
+            for (const auto& item : removed) items.erase(item);
         }
     }
 }
