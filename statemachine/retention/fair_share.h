@@ -57,8 +57,7 @@ private:
     // A node holds all items with its prefix until they outweigh a group. It is then split: it
     // keeps the items whose name equals the prefix, and passes the others to its children.
     struct Node {
-        // Most nodes have one child, which is then stored inline.
-        using Children = boost::container::small_flat_map<unsigned char, std::unique_ptr<Node>, 1>;
+        using Children = boost::container::flat_map<unsigned char, std::unique_ptr<Node>>;
 
         std::uint64_t weight{};  // This includes the children.
         bool is_split{};
