@@ -107,7 +107,7 @@ Listed take_listed(const Machine& state, const ListAsked& asked,
                   .keys_only = asked.keys_only};
     const auto scope = rights.scope(Realm::config, verb::read, asked.prefix);
     listed.is_partial = !rights.allows_all(Realm::config, verb::read, asked.prefix);
-    // A pinned list needs no `history` right. Its values were current at most ten minutes ago.
+    // A pinned list needs no `history` right. Its values were current when the pin was set.
     const bool is_pinned = asked.has_cursor && state.renew_list_pin(asked.prefix, listed.revision);
     if (!is_pinned && listed.revision < state.globals().history_floor) {
         listed.history_floor = state.globals().history_floor;
@@ -128,8 +128,8 @@ Listed take_listed(const Machine& state, const ListAsked& asked,
         page.forgotten = std::move(part.forgotten);
         if (page.more || page.forgotten) break;
     }
-    // Rendering ends a page early if it grows too large, and encoding makes values larger.
-    const bool may_continue = page.more || listed.bytes() >= page_bytes_max / 2;
+    // Rendering ends a page early if it grows too large, and JSON may take six bytes for one.
+    const bool may_continue = page.more || listed.bytes() >= page_bytes_max / 6;
     if (is_pinned && !may_continue) state.release_list_pin(asked.prefix, listed.revision);
     if (!is_pinned && may_continue && listed.revision == listed.applied)
         state.pin_list(asked.prefix);

@@ -56,7 +56,7 @@ KeyAt Timeline::at(std::string_view key, Revision revision) const {
 KeysAt Timeline::list(std::string_view prefix, std::string_view after, std::size_t limit,
                       Revision revision) const {
     // A name of which nothing is known has been forgotten if it ever was.
-    const Revision floor = versions_.floor(prefix);
+    const Revision floor = versions_.floor(prefix, true);
     if (revision < floor) return {.forgotten = Forgotten{{}, floor}};
 
     KeysAt found{.last = std::string(after)};
@@ -142,7 +142,7 @@ RollBackPlan Timeline::plan(const RollBack& command, Revision applied, FormatLev
     }
 
     std::optional<RollBackRefused> refused;
-    const Revision floor = command.is_prefix ? versions_.floor(command.target) : 0;
+    const Revision floor = command.is_prefix ? versions_.floor(command.target, true) : 0;
     if (std::min(command.to, command.if_as_at.value_or(command.to)) < floor) {
         refused = refusal(Reason::compacted, {}, floor);
     }

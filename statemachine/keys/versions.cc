@@ -285,7 +285,7 @@ GapSummary Versions::take_first(Step& step, Record& record) {
     step.rows.erase(version_row(record.key, revision), first.hash);
     GapSummary gap;
     if (!record.past.empty()) return gap;
-    if (record.ends_in_deletion) gap.add(exact_pattern(record.key), revision);
+    if (record.ends_in_deletion) gap.add(exact_pattern({Subject::Kind::key, record.key}), revision);
     note_end(record);
     records_.erase(record.key);
     return gap;
@@ -300,8 +300,8 @@ void Versions::raise_floor(Step& step, const GapSummary& gap) {
     floor_ = std::max(floor_, gap.through);
 }
 
-Revision Versions::floor(std::string_view prefix) const {
-    return gaps_.has_started() ? gaps_.floor(prefix) : floor_;
+Revision Versions::floor(std::string_view name, bool is_prefix) const {
+    return gaps_.has_started() ? gaps_.floor({Subject::Kind::key, name}, is_prefix) : floor_;
 }
 
 void Versions::load(Ptr<PastVersion> version, std::uint64_t hash) {
@@ -393,10 +393,10 @@ Revision Versions::known_from(std::string_view key, const Ptr<KeyValue>& present
     }
     const Ptr<KeyValue>& oldest =
         past != nullptr ? std::get<Ptr<KeyValue>>(past->front().version->change) : present;
-    if (!oldest) return floor(exact_pattern(key));
+    if (!oldest) return floor(key, false);
     if (oldest->created != oldest->modified) return oldest->modified;
     if (oldest->deleted_before != 0) return oldest->deleted_before;
-    return std::min(floor(exact_pattern(key)), oldest->created);
+    return std::min(floor(key, false), oldest->created);
 }
 
 void Versions::append_rows(std::vector<Row>& rows) const {

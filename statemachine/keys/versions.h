@@ -88,8 +88,8 @@ public:
     [[nodiscard]] bool finish_load(Revision floor);
 
     Revision floor() const { return floor_; }
-    // The same for the keys with a prefix. It is never above floor().
-    Revision floor(std::string_view prefix) const;
+    // The same for one key, or for the keys with a prefix. It is never above floor().
+    Revision floor(std::string_view name, bool is_prefix) const;
     std::uint64_t bytes() const { return bytes_; }
     std::size_t size() const { return turns_.size(); }
     // Estimates how many versions make_room() has to forget to free this many bytes.

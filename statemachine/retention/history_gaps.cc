@@ -8,7 +8,17 @@
 
 namespace gavel::statemachine {
 
-std::string exact_pattern(std::string_view name) { return std::string(name) + '\0'; }
+namespace {
+
+std::string prefix_pattern(std::uint8_t category, std::string_view prefix) {
+    return std::string(1, static_cast<char>('0' + category)).append(prefix);
+}
+
+}  // namespace
+
+std::string exact_pattern(const Subject& subject) {
+    return prefix_pattern(FairShare::category_of(subject), subject.name) + '\0';
+}
 
 void GapSummary::add(std::string_view discarded, Revision revision) {
     through = std::max(through, revision);
@@ -49,6 +59,14 @@ Revision HistoryGaps::floor(std::string_view pattern) const {
          ++at)
         floor = std::max(floor, at->second.gap->through);
     return floor;
+}
+
+Revision HistoryGaps::floor(const Subject& subject, bool is_prefix) const {
+    if (!is_prefix) return floor(exact_pattern(subject));
+    // A prefix without a slash also matches names that have one.
+    return std::max(
+        floor(prefix_pattern(FairShare::category_of(subject), subject.name)),
+        floor(prefix_pattern(FairShare::category_of({subject.kind, "/"}), subject.name)));
 }
 
 void HistoryGaps::put(Step& step, const std::string& pattern, Revision through) {

@@ -9,11 +9,13 @@
 
 #include "statemachine/retention/fair_share.h"
 #include "statemachine/step.h"
+#include "statemachine/subject.h"
 
 namespace gavel::statemachine {
 
-// Returns the pattern that matches only this name. Any other pattern is a prefix of names.
-std::string exact_pattern(std::string_view name);
+// Returns the pattern that matches only this name. It starts with the name's category, as FairShare
+// defines it, and ends with a zero byte. Every other pattern is a prefix of such patterns.
+std::string exact_pattern(const Subject& subject);
 
 // Collects several discarded entries into one gap, whose pattern is their common prefix.
 struct GapSummary {
@@ -39,6 +41,9 @@ public:
 
     // Returns the revision above which nothing that matches the pattern was discarded.
     Revision floor(std::string_view pattern) const;
+
+    // The same for the subject's name, or for all names that start with it.
+    Revision floor(const Subject& subject, bool is_prefix) const;
 
     void load(Ptr<HistoryGap> gap, std::uint64_t hash);
     void append_rows(std::vector<Row>& rows) const;

@@ -1,5 +1,6 @@
 #include "statemachine/retention/list_pins.h"
 
+#include <algorithm>
 #include <iterator>
 #include <limits>
 
@@ -18,31 +19,38 @@ std::uint64_t pinned_bytes(const KeyValue& value) {
 
 }  // namespace
 
-ListPins::Pin* ListPins::find(std::string_view prefix, Revision revision) {
+FairShare::Item ListPins::item(std::string_view prefix, Revision revision, const Pin& pin) {
+    return {
+        .age = pin.readers > 0 ? 1U : 0U, .name = prefix, .serial = revision, .weight = pin.bytes};
+}
+
+bool ListPins::set_readers(std::string_view prefix, Revision revision,
+                           std::size_t (*count)(std::size_t)) {
     const auto at = prefixes_.find(prefix);
-    if (at == prefixes_.end()) return nullptr;
-    const auto pin = at->second.pins.find(revision);
-    return pin != at->second.pins.end() ? &pin->second : nullptr;
+    if (at == prefixes_.end() || !at->second.pins.contains(revision)) return false;
+    Pin& pin = at->second.pins.at(revision);
+    share_.remove(item(at->first, revision, pin));
+    pin.readers = count(pin.readers);
+    pin.used.reset();
+    share_.add(item(at->first, revision, pin));
+    return true;
 }
 
 void ListPins::pin(std::string_view prefix, Revision revision) {
+    if (set_readers(prefix, revision, [](std::size_t readers) { return readers + 1; })) return;
     auto& [name, pinned] = *prefixes_.try_emplace(std::string(prefix)).first;
-    Pin& pin = pinned.pins[revision];
-    pin.used.reset();
-    if (++pin.readers > 1) return;
-    share_.add({.age = revision, .name = name, .weight = pin.bytes});
+    share_.add(item(name, revision, pinned.pins[revision] = {.readers = 1}));
     trim();
 }
 
 bool ListPins::renew(std::string_view prefix, Revision revision) {
-    Pin* pin = find(prefix, revision);
-    if (pin != nullptr) pin->used.reset();
-    return pin != nullptr;
+    return set_readers(prefix, revision,
+                       [](std::size_t readers) { return std::max<std::size_t>(readers, 1); });
 }
 
 void ListPins::release(std::string_view prefix, Revision revision) {
-    Pin* pin = find(prefix, revision);
-    if (pin != nullptr && --pin->readers == 0) drop(prefix, revision);
+    set_readers(prefix, revision,
+                [](std::size_t readers) { return std::max<std::size_t>(readers, 1) - 1; });
 }
 
 void ListPins::on_replaced(const Ptr<KeyValue>& value, Revision revision) {
@@ -60,10 +68,10 @@ void ListPins::on_replaced(const Ptr<KeyValue>& value, Revision revision) {
 void ListPins::adopt(const std::string& prefix, Revision revision, Pin& pin,
                      OldValues::iterator value) {
     // The heavier item is added first, so that the share does not merge nodes in between.
-    const FairShare::Item before{.age = revision, .name = prefix, .weight = pin.bytes};
+    const FairShare::Item before = item(prefix, revision, pin);
     pin.owned.push_back(value);
     pin.bytes += pinned_bytes(*value->second.value);
-    share_.add({.age = revision, .name = prefix, .weight = pin.bytes});
+    share_.add(item(prefix, revision, pin));
     share_.remove(before);
 }
 
@@ -71,7 +79,7 @@ void ListPins::drop(std::string_view prefix, Revision revision) {
     const auto at = prefixes_.find(prefix);
     auto& [pins, values] = at->second;
     const auto pin = pins.find(revision);
-    share_.remove({.age = revision, .name = prefix, .weight = pin->second.bytes});
+    share_.remove(item(prefix, revision, pin->second));
     const auto older = pin != pins.begin() ? std::prev(pin) : pins.end();
     for (const auto value : pin->second.owned) {
         if (older != pins.end() && value->second.value->modified <= older->first) {
@@ -87,7 +95,7 @@ void ListPins::drop(std::string_view prefix, Revision revision) {
 void ListPins::trim() {
     while (share_.weight() > bytes_max_) {
         const FairShare::Item oldest = share_.victims().items.front();
-        drop(oldest.name, oldest.age);
+        drop(oldest.name, oldest.serial);
     }
 }
 
@@ -99,7 +107,8 @@ void ListPins::expire(TimeMs now) {
         for (auto& [revision, pin] : prefix.pins) {
             pin.created = pin.created.value_or(now);
             pin.used = pin.used.value_or(now);
-            if (now - *pin.used > idle_ms || now - *pin.created > lifetime_ms)
+            if (now - *pin.used > (pin.readers > 0 ? idle_ms : finished_ms) ||
+                now - *pin.created > lifetime_ms)
                 expired.emplace_back(name, revision);
         }
     }

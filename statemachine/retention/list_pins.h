@@ -19,11 +19,12 @@ namespace gavel::statemachine {
 // hashed, and no command's result depends on them.
 class ListPins {
 public:
-    static constexpr DurationMs idle_ms = 60'000;  // Since the latest page.
+    static constexpr DurationMs idle_ms = 60'000;      // Since the latest page.
+    static constexpr DurationMs finished_ms = 20'000;  // The last page may be requested again.
     static constexpr DurationMs lifetime_ms = 600'000;
     static constexpr std::uint64_t bytes_per_pin = 2'048;
 
-    // Beyond `bytes_max`, the heaviest prefix loses its oldest pin.
+    // Beyond `bytes_max`, the heaviest prefix loses a pin: a finished one, or else its oldest.
     explicit ListPins(std::uint64_t bytes_max = 32ULL << 20)
         : bytes_max_(bytes_max), share_(bytes_max / 512) {}
 
@@ -31,7 +32,7 @@ public:
     void pin(std::string_view prefix, Revision revision);
     // Extends a pin. Returns false if it does not exist.
     bool renew(std::string_view prefix, Revision revision);
-    // Removes a reader. The pin is dropped with the last one.
+    // Removes a reader. Without readers the pin is finished, until it is renewed.
     void release(std::string_view prefix, Revision revision);
 
     // Reports that the command at `revision` replaces or deletes the value.
@@ -70,10 +71,12 @@ private:
         OldValues values{};
     };
 
-    Pin* find(std::string_view prefix, Revision revision);
     // `prefix` must be the index in prefixes_, because share_ refers to it.
     void adopt(const std::string& prefix, Revision revision, Pin& pin, OldValues::iterator value);
     void drop(std::string_view prefix, Revision revision);
+    static FairShare::Item item(std::string_view prefix, Revision revision, const Pin& pin);
+    // Replaces the number of readers with `count(readers)`. Returns false if there is no such pin.
+    bool set_readers(std::string_view prefix, Revision revision, std::size_t (*count)(std::size_t));
     void trim();
 
     std::uint64_t bytes_max_;

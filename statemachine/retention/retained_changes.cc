@@ -1,6 +1,6 @@
 #include "statemachine/retention/retained_changes.h"
 
-#include <array>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -15,14 +15,6 @@ namespace {
 constexpr std::uint64_t change_overhead_bytes = 384;
 constexpr std::uint64_t retained_groups = 64;
 constexpr int changes_expired_per_command = 8;
-
-// Keys, locks and members share one table of gaps. A pattern starts with its kind.
-constexpr std::array<char, 3> kind_letters{'m', 'k', 'l'};
-
-std::string pattern_of(const Subject& subject, bool is_prefix = false) {
-    const char letter = kind_letters.at(static_cast<std::size_t>(subject.kind));
-    return letter + (is_prefix ? std::string(subject.name) : exact_pattern(subject.name));
-}
 
 FairShare::Item item_of(const StoredChange& stored) {
     const auto& events = stored.change->events;
@@ -89,11 +81,11 @@ void RetainedChanges::discard(Step& step, Revision revision) {
     share_.remove(item_of(changes_.at(revision)));
     const Ptr<Change> change = take(step, revision);
     for (const Event& event : change->events)
-        gaps_.record(step, pattern_of(subject_of(event.body)), revision);
+        gaps_.record(step, exact_pattern(subject_of(event.body)), revision);
 }
 
-// One gap of each kind covers the names with the heavy prefix. A revision may have changed other
-// names, too. Each of those gets a gap of its own, so that its neighbours are not affected.
+// One gap in each category covers the names with the heavy prefix. A revision may have changed
+// other names, too. Each of those gets a gap of its own, so that its neighbours are not affected.
 void RetainedChanges::discard_from_heaviest(Step& step) {
     const auto [prefix, items] = share_.victims();
     share_.remove_together(items);
@@ -106,24 +98,24 @@ void RetainedChanges::discard_from_heaviest(Step& step) {
     for (const auto& change : taken) prefetch_shared(first_value(*change));
     for (const FairShare::Item& item : items) prefetch(item.name.data(), 1);
 
-    std::array<GapSummary, kind_letters.size()> summaries;
+    std::map<std::uint8_t, GapSummary> summaries;
     for (const auto& change : taken) {
         for (const Event& event : change->events) {
             const Subject subject = subject_of(event.body);
             if (subject.name.starts_with(prefix)) {
-                summaries.at(static_cast<std::size_t>(subject.kind))
-                    .add(pattern_of(subject), change->revision);
+                summaries[FairShare::category_of(subject)].add(exact_pattern(subject),
+                                                               change->revision);
             } else {
-                gaps_.record(step, pattern_of(subject), change->revision);
+                gaps_.record(step, exact_pattern(subject), change->revision);
             }
         }
     }
-    for (const GapSummary& summary : summaries) gaps_.record(step, summary);
+    for (const auto& [category, summary] : summaries) gaps_.record(step, summary);
 }
 
 std::optional<Revision> RetainedChanges::floor(const Subject& subject, bool is_prefix) const {
     if (!gaps_.has_started()) return std::nullopt;
-    return gaps_.floor(pattern_of(subject, is_prefix));
+    return gaps_.floor(subject, is_prefix);
 }
 
 std::vector<Ptr<Change>> RetainedChanges::since(Revision revision, std::size_t limit) const {

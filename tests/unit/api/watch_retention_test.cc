@@ -46,17 +46,18 @@ TEST(PagedList, CompletesAtItsRevisionWhileAKeyIsRewritten) {
     for (const char* key : {"app/a", "app/b", "app/z"}) desk.gateway.put(key, "first");
     auto page = desk.get("/v1/config?prefix=app/&limit=1")->json();
 
+    std::string target;
     for (const char* key : {"app/b", "app/z"}) {
         rewrite_often(desk, "app/z");
         desk.gateway.run(statemachine::DeleteKey{.key = "app/b"});
-        page = desk.get("/v1/config?prefix=app/&limit=1&cursor=" +
-                        page["next_cursor"].get<std::string>())
-                   ->json();
+        target = "/v1/config?prefix=app/&limit=1&cursor=" + page["next_cursor"].get<std::string>();
+        page = desk.get(target)->json();
         ASSERT_EQ(page["items"].size(), 1U) << page;
         EXPECT_EQ(page["items"][0]["key"], key);
         EXPECT_EQ(page["items"][0]["value"], "first");
     }
     EXPECT_FALSE(page.contains("next_cursor"));
+    EXPECT_EQ(desk.get(target)->json(), page) << "the last page can be requested again";
 }
 
 TEST(LongPoll, SaysWhenItsResponseIsNotCurrent) {

@@ -79,6 +79,8 @@ TEST(FairShare, ChoosesVictimsByItsContentsAlone) {
     }
 }
 
+Subject key_named(std::string_view name) { return {Subject::Kind::key, name}; }
+
 TEST(HistoryGaps, NeverForgetADiscardedEntry) {
     for (std::size_t limit = 1; limit <= 64; limit *= 2) {
         Prng prng(limit);
@@ -90,13 +92,13 @@ TEST(HistoryGaps, NeverForgetADiscardedEntry) {
         for (Revision now = 1; now <= 400; ++now) {
             const std::string name = random_short_name(prng);
             const Revision revision = prng.between(now / 2, now);
-            gaps.record(step, exact_pattern(name), revision);
+            gaps.record(step, exact_pattern(key_named(name)), revision);
             discarded[name] = std::max(discarded[name], revision);
 
             gaps.check_invariants(now);
             for (const auto& [each, through] : discarded) {
-                ASSERT_GE(gaps.floor(exact_pattern(each)), through);
-                ASSERT_GE(gaps.floor(each.substr(0, each.size() / 2)), through);
+                ASSERT_GE(gaps.floor(exact_pattern(key_named(each))), through);
+                ASSERT_GE(gaps.floor(key_named(each.substr(0, each.size() / 2)), true), through);
             }
         }
     }
@@ -107,16 +109,17 @@ TEST(HistoryGaps, AreMergedWhereTheyAreDensest) {
     Step step{.rows = rows};
     HistoryGaps gaps(HistoryGap::Kind::key_history, 64);
     gaps.start(step, 1);
-    gaps.record(step, exact_pattern("teams/a/long/name/1"), 2);
-    gaps.record(step, exact_pattern("teams/a/long/name/2"), 3);
+    gaps.record(step, exact_pattern(key_named("teams/a/long/name/1")), 2);
+    gaps.record(step, exact_pattern(key_named("teams/a/long/name/2")), 3);
 
     for (Revision revision = 4; revision < 5'000; ++revision)
-        gaps.record(step, exact_pattern("teams/b/" + std::to_string(revision)), revision);
+        gaps.record(step, exact_pattern(key_named("teams/b/" + std::to_string(revision))),
+                    revision);
 
-    EXPECT_EQ(gaps.floor("teams/b/"), 4'999U);
-    EXPECT_EQ(gaps.floor("teams/a/"), 3U);
-    EXPECT_EQ(gaps.floor(exact_pattern("teams/a/long/name/1")), 2U);
-    EXPECT_EQ(gaps.floor("teams/c/"), 1U);
+    EXPECT_EQ(gaps.floor(key_named("teams/b/"), true), 4'999U);
+    EXPECT_EQ(gaps.floor(key_named("teams/a/"), true), 3U);
+    EXPECT_EQ(gaps.floor(exact_pattern(key_named("teams/a/long/name/1"))), 2U);
+    EXPECT_EQ(gaps.floor(key_named("teams/c/"), true), 1U);
 }
 
 }  // namespace

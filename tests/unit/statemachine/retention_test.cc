@@ -92,7 +92,7 @@ std::vector<Flood> floods() {
          [=](BusyMachine& m, std::uint64_t i) {
              Prng prng(i);
              std::string name;
-             for (int at = 0; at < 12; ++at) name += "abcdefghij"[prng.below(10)];
+             for (int at = 0; at < 12; ++at) name += "aemst"[prng.below(5)];
              create_and_delete(m, name);
          }},
         {"ALockWithTheNameOfItsKey",
@@ -281,7 +281,7 @@ TEST(ListPin, KeepsOneValueOfABusyKey) {
     EXPECT_EQ(pins.bytes(), one);
 }
 
-TEST(ListPin, OfAFinishedListFreesOnlyWhatNoOtherListNeeds) {
+TEST(ListPin, OfAFinishedListIsDroppedFirst) {
     ListPins pins(20'000);
     pins.pin("app/", 1);
     pins.pin("app/", 1);
@@ -294,8 +294,11 @@ TEST(ListPin, OfAFinishedListFreesOnlyWhatNoOtherListNeeds) {
     }
 
     ASSERT_TRUE(pins.renew("app/", 1));
+    EXPECT_LE(pins.bytes(), 20'000U);
     EXPECT_EQ(pins.replaced("app/", 1, "app/", "", 10).size(), 1U);
     pins.release("app/", 1);
+    pins.expire(0);
+    pins.expire(ListPins::finished_ms + 1);
     EXPECT_EQ(pins.bytes(), 0U);
 }
 
