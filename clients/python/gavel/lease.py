@@ -299,9 +299,16 @@ async def open_lease(context: Context, ttl: float, patience: float, stop: Stop, 
     body = {'name': name or context.session_name(), 'ttl': duration(ttl), 'lock_delay': duration(lock_delay),
             'ends_with_locks': is_of_one_lock}
     request = with_json('POST', '/v1/sessions', body)
-    began = Stamp(context.clock)  # A retry gets the session of the first attempt.
-    answer = await context.sequencer.write(request, patience, _opening_limit(context, ttl, patience), stop)
-    lease = Lease(context, answer.json()['id'], ttl, is_of_one_lock, began, request.took, on_lost)
+    confirmed = Stamp(context.clock)  # A retry gets the session of the first attempt.
+    limit = _opening_limit(context, ttl, patience)
+    id = (await context.sequencer.write(request, patience, limit, stop)).json()['id']
+    if not is_of_one_lock and confirmed.age() >= JEOPARDY * ttl:
+        # Without a keep-alive, the session could count as lost from the start.
+        with contextlib.suppress(GavelError):
+            sent, keep_alive = Stamp(context.clock), Request('POST', f'/v1/sessions/{id}/keepalive')
+            await context.members.call(keep_alive, min(patience, JEOPARDY * ttl), limit, stop)
+            confirmed = sent
+    lease = Lease(context, id, ttl, is_of_one_lock, confirmed, request.took, on_lost)
     await lease.start(request.member)
     return lease
 

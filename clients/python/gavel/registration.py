@@ -86,17 +86,19 @@ class Registrar:
 
     async def _keep(self, lease: Lease) -> None:
         with contextlib.suppress(Cancelled):
-            while True:
-                try:
+            try:
+                while True:
                     with lease.mutex:
                         lease.loss.add_hook(self._stop.wake)
                     while not lease.loss.why:
                         await self._stop.pause()
                     self._lease = None
                     self._dispatcher.post(self._on_state, False)
-                finally:
-                    await lease.close()
-                lease = await self._register_again()
+                    # The cluster may still have the lost session. Closing it first would delete the key.
+                    lost, lease = lease, await self._register_again()
+                    await lost.close()
+            finally:
+                await lease.close()
 
     async def _register_again(self) -> Lease:
         has_warned = False

@@ -51,3 +51,15 @@ def test_the_revision_of_a_cache_file_does_not_end_a_wait(setup: SharedSetup) ->
     driver.faults.script()
     assert 'error' not in driver.ask('await', cache='cache', revision=revision, timeout=10)
     assert driver.read()['entries'] == setup.entries(setup.prefix)
+
+
+@at_one_member
+def test_closing_a_registration_also_closes_its_lost_session(setup: SharedSetup) -> None:
+    driver, key = setup.driver(), f'{setup.prefix}nodes/a'
+    driver.send('register', 'r', key=key, value=b64(b'v'), ttl=60)
+    driver.take('registered', 'r')
+    driver.faults.choose = lambda request: (Fault.NONE if request.startswith(b'DELETE')
+                                            else Rejection(503, 'no-leader'))
+    driver.ask('sleep', seconds=60)
+    assert not driver.take('registered', 'r')['registered']
+    assert driver.end('cancel', 'r') is None and setup.metadata(key) is None
