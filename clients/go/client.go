@@ -78,6 +78,9 @@ func NewWithOptions(settings Settings, options ...ClientOption) (*Client, error)
 	if err := checkNote("author", config.author); err != nil {
 		return nil, err
 	}
+	if settings.Log == nil {
+		settings.Log = log.Default()
+	}
 	members, err := newMembers(settings, config.getenv)
 	if err != nil {
 		return nil, err
@@ -86,9 +89,6 @@ func NewWithOptions(settings Settings, options ...ClientOption) (*Client, error)
 	c.sequencer = &sequencer{client: c}
 	if c.clock == nil {
 		c.clock = suspendAwareClock()
-	}
-	if c.log == nil {
-		c.log = log.Default()
 	}
 	return c, nil
 }

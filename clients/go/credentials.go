@@ -15,6 +15,8 @@ import (
 // renewalTime is how long a call waits for new credentials after a member has rejected ones that had worked.
 const renewalTime = 3 * time.Second
 
+var errEmptyFile = errors.New("is empty")
+
 // credentials holds the files that authenticate a client. They are read at each use, so they can be renewed at
 // any time.
 type credentials struct {
@@ -35,7 +37,7 @@ func credentialsOf(s Settings, getenv func(string) string) *credentials {
 		s.Cert, s.CertKey = getenv("GAVEL_CERT"), either(s.CertKey, getenv("GAVEL_CERT_KEY"))
 	}
 	return &credentials{
-		token: tokenFile{path: absolute(either(s.TokenFile, getenv("GAVEL_TOKEN_FILE")))},
+		token: tokenFile{path: absolute(either(s.TokenFile, getenv("GAVEL_TOKEN_FILE"))), log: s.Log},
 		tls: tlsFiles{ca: absolute(either(s.CA, getenv("GAVEL_CA"))), cert: absolute(s.Cert),
 			key: absolute(s.CertKey)},
 	}
@@ -49,10 +51,14 @@ func absolute(path string) string {
 	return path
 }
 
-// rejection returns the error for a 401 response. The error is transient if the files have been renewed.
+// rejection returns the error for a response that the credentials have caused. The error is transient if the files
+// have been renewed.
 func (c *credentials) rejection(ctx context.Context, r *request, refusal *Error) error {
 	end := c.renewalEnd(r.identity)
 	for !c.differFrom(r.identity) {
+		if c.token.wasEmpty(r.identity.token) {
+			return badFile(c.token.path, errors.New("is empty, and the cluster denies the request without an access token"))
+		}
 		if r.failsFast || !c.hasWorked.Load() || time.Until(end) <= 0 {
 			if r.identity.token != "" && !tokenForm.MatchString(r.identity.token) {
 				return badFile(c.token.path, errors.New("must contain exactly one token of the form gavel_ID_SECRET"))
@@ -103,7 +109,7 @@ func readCredentialFile(path string) (string, error) {
 	}
 	text := decodeText(saved)
 	if text == "" {
-		return "", badFile(path, errors.New("is empty"))
+		return "", badFile(path, errEmptyFile)
 	}
 	return text, nil
 }

@@ -110,7 +110,7 @@ func (m *members) attempt(ctx context.Context, r *request, limit time.Duration) 
 		if (status == 401 || status == 403) && r.identity.certificate != "" {
 			m.idle.close() // Only a new connection can present a renewed certificate.
 		}
-		if status == 401 {
+		if status == 401 || (status == 403 && m.files.token.wasEmpty(token)) {
 			return got, m.files.rejection(ctx, r, asError(err))
 		}
 		if err == nil || status != 0 {

@@ -2,6 +2,7 @@ package gavel
 
 import (
 	"errors"
+	"log"
 	"os"
 	"regexp"
 	"strings"
@@ -12,12 +13,14 @@ var tokenForm = regexp.MustCompile(`(?i)^gavel_[0-9a-f]{16}_[0-9a-f]{32,128}$`)
 
 // A tokenFile reads an access token. While the file is being rewritten, it returns the last good one.
 type tokenFile struct {
-	path  string
-	mutex sync.Mutex
-	last  string
+	path    string
+	log     *log.Logger
+	warning sync.Once
+	mutex   sync.Mutex
+	last    string
 }
 
-// read returns "" if no file is configured.
+// read returns "" if no file is configured, or if it has always been empty. An open cluster needs no token.
 func (f *tokenFile) read() (string, error) {
 	if f.path == "" {
 		return "", nil
@@ -33,6 +36,8 @@ func (f *tokenFile) read() (string, error) {
 		err = badFile(f.path, errors.New("must contain only an access token, on one line"))
 	}
 	switch {
+	case errors.Is(err, errEmptyFile) && f.last == "":
+		f.warning.Do(func() { f.log.Printf("gavel: %s is empty, so no access token is sent", f.path) })
 	case err != nil && f.last == "":
 		return "", err
 	case err != nil || token == f.last:
@@ -43,3 +48,6 @@ func (f *tokenFile) read() (string, error) {
 	}
 	return f.last, nil
 }
+
+// wasEmpty reports whether a request had no token although a file is configured.
+func (f *tokenFile) wasEmpty(sent string) bool { return f.path != "" && sent == "" }

@@ -200,11 +200,13 @@ export class Members {
             try {
                 return await this.#exchange(endpoint, request, limit, stop, turn);
             } catch (error) {
-                const isRefused = error instanceof GavelError && error.status === 401;
+                // An empty token file leaves the request without a token, and such a request gets 403.
+                const wasFileEmpty = request.credentials.token === '';
+                const isRefused = error instanceof GavelError && (error.status === 401 || (error.status === 403 && wasFileEmpty));
                 if (!this.#transport.renew || !(isRefused || error instanceof TlsFailure)) throw error;
                 if (this.#transport.renew(request)) continue;
                 if (!isRefused) throw error;
-                if (!this.#mayBeRenewedSoon(request)) {
+                if (wasFileEmpty || !this.#mayBeRenewedSoon(request)) {
                     this.#transport.checkToken?.();
                     throw error;
                 }

@@ -18,6 +18,7 @@ RENEWAL_TIME = 3.0
 _BEGIN = re.compile(r'(?:^|(?<=-----)|(?<=\r))[ \t\ufeff]*-----BEGIN ([^-\r\n]+)-----', re.M)
 _TOKEN = re.compile(r'gavel_[0-9a-f]{16}_[0-9a-f]{32,128}', re.I)
 _NO_TOKEN = 'must contain exactly one token of the form gavel_ID_SECRET'
+_EMPTY_AND_DENIED = 'is empty, and the cluster denies the request without an access token'
 # OpenSSL gives the second reason if the key has another type than the certificate.
 _MISMATCHES = ('KEY_VALUES_MISMATCH', 'NO_CERTIFICATE_ASSIGNED')
 
@@ -28,7 +29,7 @@ def _bad_file(path: str, cause: str) -> GavelError:
     return GavelError('bad-file', f'{path} {cause}')
 
 
-def _read_text(path: str) -> str:
+def _read_text(path: str, may_be_empty: bool = False) -> str:
     try:
         with open(path, 'rb', buffering=0) as file:
             saved = file.read()
@@ -38,7 +39,7 @@ def _read_text(path: str) -> str:
     is_big = saved.startswith((b'\xfe\xff', b'\0'))
     is_little = saved.startswith(b'\xff\xfe') or saved[1:2] == b'\0'
     text = saved.decode('utf-16-be' if is_big else 'utf-16-le' if is_little else 'utf-8', 'replace')
-    if not (text := text.removeprefix('\ufeff')).strip():
+    if not (text := text.removeprefix('\ufeff')).strip() and not may_be_empty:
         raise _bad_file(path, 'is empty')
     return text
 
@@ -94,7 +95,7 @@ class Credentials:
         self.has_tls = bool(self._ca or self._cert)
         self._token: str | None = None
         self._tls: tuple[dict[str, str], ssl.SSLContext] | None = None  # This has the texts of the files.
-        self._has_worked = self._has_warned_of_list = False
+        self._has_worked = self._has_warned_of_list = self._has_warned_of_empty_file = False
         self._accepted_token: str | None = None
         self._rejection: tuple[object, float] | None = None  # This says what is rejected, and since when.
 
@@ -103,11 +104,15 @@ class Credentials:
         return Credentials, (self.token_file, self._ca, self._cert, self._cert_key, {})
 
     def token(self) -> str | None:
-        """Another text than a token is also sent, because a proxy or an open cluster may accept it."""
+        """Another text than a token is also sent, because a proxy or an open cluster may accept it.
+
+        A file that has always been empty gives None, because an open cluster needs no token."""
         if self.token_file:
             try:
-                text = _read_text(self.token_file).strip()
-                if _TOKEN.fullmatch(text):
+                text = _read_text(self.token_file, may_be_empty=not self._token).strip()
+                if not text:
+                    self._warn_of_empty_file()
+                elif _TOKEN.fullmatch(text):
                     self._token = text.lower()
                 elif text.isascii() and text.isprintable() and not _TOKEN.fullmatch(self._token or ''):
                     self._token = text
@@ -140,15 +145,27 @@ class Credentials:
         """Returns a newer token, or the last accepted one in case the file was cut short."""
         return next((each for each in (self.token(), self._accepted_token) if each != rejected), None)
 
-    def may_be_in_renewal(self) -> bool:
-        """Records a 401, and returns whether the request should be retried. Raises if a file is at fault."""
+    def is_refusal(self, status: int, token: str | None) -> bool:
+        """Returns whether the credentials caused the status. A request without a token gets 403."""
+        return status == 401 or (status == 403 and bool(self.token_file) and not token)
+
+    def check_token(self) -> None:
+        """Raises if the token file is the cause of a refusal."""
         if self.token_file and not _TOKEN.fullmatch(self._token or ''):
-            raise _bad_file(self.token_file, _NO_TOKEN)
+            raise _bad_file(self.token_file, _NO_TOKEN if self._token else _EMPTY_AND_DENIED)
+
+    def may_be_in_renewal(self) -> bool:
+        """Records a 401, and returns whether the request should be retried."""
         current, rejection = (self._token, self._tls), self._rejection
         if not rejection or rejection[0] != current:
             rejection = self._rejection = current, time.monotonic()
         has_files = bool(self.token_file or self._cert)
         return has_files and self._has_worked and time.monotonic() < rejection[1] + RENEWAL_TIME
+
+    def _warn_of_empty_file(self) -> None:
+        if not self._has_warned_of_empty_file:
+            self._has_warned_of_empty_file = True
+            log_later(logging.WARNING, '%s is empty, so no access token is sent', self.token_file)
 
     def _key_files(self) -> list[str]:
         """Returns the files that may contain the key, in the order in which to try them."""

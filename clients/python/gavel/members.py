@@ -135,17 +135,19 @@ class Members:
             self.current = (at + 1) % len(self.endpoints)
 
     async def _authenticated(self, at: int, request: Request, limits: Limits) -> Answer:
-        """After a 401, repeats the request at once if there are other credentials."""
+        """After a refusal, repeats the request at once if there are other credentials."""
         credentials, began = self._credentials, time.monotonic()
         token = credentials.token()
         answer, tls = await self._exchange(at, request, token, limits)
-        if answer.status == 401:
+        if credentials.is_refusal(answer.status, token):
             other = credentials.other_token(token)
             if (tls and tls is not credentials.tls()) or other:
                 token = other or token
                 left = limits.silence - (time.monotonic() - began)
                 limits.silence = max(left, min(limits.silence, CONNECT))
                 answer, _ = await self._exchange(at, request, token, limits)
+        if credentials.is_refusal(answer.status, token) and 'gavel-revision' in answer.headers:
+            credentials.check_token()
         if answer.status < 300 or answer.status in (404, 409, 412):
             credentials.record_success(token)
         return answer

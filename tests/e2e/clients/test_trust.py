@@ -1,7 +1,14 @@
-"""These tests cover revocation lists in the CA file, and tokens that are meant for a proxy."""
-from e2e.clients.driver import LANGUAGES, Driver, SharedSetup, at_one_member, endpoints_of, for_each_language
+"""These tests cover revocation lists in the CA file, tokens for a proxy, and empty token files."""
+import functools
+import time
+
+from e2e.clients.driver import (Driver, SharedSetup, at_one_member, b64, endpoints_of, for_each_language,
+                                in_one_cluster)
 from e2e.clients.test_credential_files import CA, SecuredCluster, Table, variables_for
+from support.access import AccessCluster
+from support.asking import await_that
 from support.authority import DAY
+from support.proxy import Fault
 from support.run import Run
 
 
@@ -27,13 +34,14 @@ def test_a_revoked_member_is_rejected_or_else_causes_one_warning(run: Run) -> No
                     if language != 'go':
                         driver.take('opened')
                         driver.ask('session', ttl=15)
+                        await_that('a warning is logged', driver.log, 5)
                         assert driver.log().count('revocation list') == 1
                     elif revoked == 'others':
                         driver.take('opened')
                     else:
                         assert 'revoked' in driver.take('ended')['message']
 
-        for_each_language(check, [each for each in LANGUAGES if each in ('javascript', 'go')])
+        for_each_language(check)
 
 
 @at_one_member
@@ -44,3 +52,44 @@ def test_a_token_of_another_form_is_sent_as_it_is(setup: SharedSetup) -> None:
     sent = driver.faults.script()
     driver.ask('get', key='a')
     assert sent and b'Bearer For.A-Proxy\r\n' in sent[0]
+
+
+@at_one_member
+def test_an_empty_token_file_works_with_one_warning_in_an_open_cluster(setup: SharedSetup) -> None:
+    for number, text in enumerate(('', '\n')):
+        file = setup.cluster.folder / f'{setup.language}-{number}.token'
+        file.write_text(text)
+        driver = setup.driver(GAVEL_TOKEN_FILE=str(file))
+        sent = driver.faults.script()
+        driver.hold(f'{setup.prefix}deploy')
+        assert driver.end() is None
+        await_that('a warning is logged', driver.log, 5)
+        assert driver.log().count(f'{file} is empty') == 1
+        assert sent and not any(b'authorization' in request.lower() for request in sent)
+
+
+@functools.partial(in_one_cluster, cluster=functools.partial(AccessCluster, size=1),
+                   start=AccessCluster.deny_by_default)
+def test_an_empty_token_file_is_the_cause_of_a_denial_only_until_it_has_held_a_token(
+        setup: SharedSetup) -> None:
+    cluster, key = setup.cluster, f'{setup.prefix}a'
+    assert isinstance(cluster, AccessCluster)
+    token = cluster.enrol(setup.language, {'config': setup.prefix, 'allow': ['read', 'write']}).token
+    file = cluster.folder / f'{setup.language}.token'
+    file.touch()
+    driver = setup.driver(GAVEL_TOKEN_FILE=str(file))
+    driver.ask('sleep', seconds=0)  # The start of the process must not count.
+    began = time.monotonic()
+    done = driver.ask('put', key=key, value=b64(b'v'))
+    assert done['code'] == 'bad-file' and str(file) in done['message'] and done['heard'] - began < 2.5
+
+    def fill_the_file(_: bytes) -> Fault:
+        file.write_text(token)
+        return Fault.NONE
+
+    driver.faults.choose = fill_the_file
+    assert 'error' not in driver.ask('put', key=key, value=b64(b'v'))
+    driver.faults.script()
+    file.write_text('')
+    assert 'error' not in driver.ask('put', key=key, value=b64(b'v'))
+    assert driver.ask('get', key='elsewhere')['code'] == 'forbidden'

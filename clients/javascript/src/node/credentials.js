@@ -12,6 +12,7 @@ import {authoritiesIn, chainIn, hasRevocationList, keyIn, textOf} from './pem.js
 
 const TOKEN = /^gavel_[\da-f]{16}_[\da-f]{32,128}$/i;
 const NO_TOKEN = 'must contain exactly one token of the form gavel_ID_SECRET';
+const EMPTY_AND_DENIED = 'is empty, and the cluster denies the request without an access token';
 
 export class Credentials {
     #settings;
@@ -25,18 +26,21 @@ export class Credentials {
         this.#lastGood = settings.lastGood ??= {};
     }
 
+    // Returns '' if the file has always been empty, because an open cluster needs no token.
     token() {
         const {token, tokenFile} = this.#settings;
-        if (!tokenFile) return token;
+        if (!tokenFile) return token || undefined;
         // A pipe can be read only once.
-        return this.#latest('token', (last) =>
-            last && !statSync(tokenFile).isFile() ? last : read(tokenFile, (bytes) => tokenIn(bytes, last)));
+        const latest = this.#latest('token', (last) =>
+            last && !statSync(tokenFile).isFile() ? last : read(tokenFile, (bytes) => tokenIn(bytes, last), true));
+        if (!latest) this.#warnOnce?.(`${tokenFile} is empty, so no access token is sent`);
+        return latest;
     }
 
-    /** Throws if the token file is the cause of a 401. */
+    /** Throws if the token file is the cause of a refusal. */
     checkToken() {
-        const {tokenFile} = this.#settings;
-        if (tokenFile && !TOKEN.test(this.token() ?? '')) throw new GavelError('bad-file', `${tokenFile} ${NO_TOKEN}`);
+        const {tokenFile} = this.#settings, token = this.token() ?? '';
+        if (tokenFile && !TOKEN.test(token)) throw new GavelError('bad-file', `${tokenFile} ${token ? NO_TOKEN : EMPTY_AND_DENIED}`);
     }
 
     // Returns options for tls.connect().
@@ -99,15 +103,15 @@ function readPair(certFile, keyFile) {
 function tokenIn(bytes, last = '') {
     const token = textOf(bytes);
     if (TOKEN.test(token)) return token.toLowerCase();
-    if (!token || !isToken(token) || TOKEN.test(last)) throw new Error(token ? NO_TOKEN : 'is empty');
+    if ((last && !token) || !isToken(token) || TOKEN.test(last)) throw new Error(NO_TOKEN);
     return token;
 }
 
 /** @param {string} path @param {(bytes: Buffer) => string} parse */
-function read(path, parse) {
+function read(path, parse, mayBeEmpty = false) {
     try {
         const bytes = readFileSync(path);
-        if (bytes.length === 0) throw new Error('is empty');
+        if (bytes.length === 0 && !mayBeEmpty) throw new Error('is empty');
         return parse(bytes);
     } catch (error) {
         // The message must not reveal a secret that was given in place of a path.
