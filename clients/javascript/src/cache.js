@@ -65,7 +65,7 @@ export class Cache {
         this.#prefix = prefix;
         this.#warn = warn;
         this.#options = options;
-        this.#file = options.file === undefined ? undefined : platform.cacheFile?.(options.file, prefix, warn);
+        this.#file = options.file === undefined ? undefined : platform.cacheFile?.(options.file, prefix, warn, this.#closed.signal);
         this.#feed = new Feed(context, 'prefix', prefix, {
             signal: this.#closed.signal, isForCache: true, onFailure: (error) => this.#error = error});
     }

@@ -40,7 +40,7 @@
  * @property {() => {end(): void} | undefined} [freeTurn] It exists with `turn`, and never waits.
  * @property {(request: Request) => boolean} [renew] It exists if credentials come from files. It reads them again,
  *           and returns whether they differ from those that the request last used.
- * @property {() => void} [checkToken] It is called after a final 401, and throws if the token file is the cause.
+ * @property {() => void} [checkToken] It is called after a final refusal, and throws if the token file is the cause.
  */
 
 /**
@@ -59,7 +59,7 @@
  * @property {() => string} randomId It returns 16 to 32 characters of [A-Za-z0-9_-], never from a cache.
  * @property {() => Promise<KeeperChannel>} channel
  * @property {(code: number) => void} [exit]
- * @property {(path: string, prefix: string, warn: (message: string) => void) => CacheStore} [cacheFile]
+ * @property {(path: string, prefix: string, warn: (message: string) => void, closed: AbortSignal) => CacheStore} [cacheFile]
  * @property {(settings: Settings, target: string, before: () => void) => () => void} [postOnUnload]
  *           It returns a function that cancels the request.
  */

@@ -15,12 +15,12 @@ FORMAT = 1
 
 
 class CacheFile:
-    """Logs each failure as a warning. It is thread-safe."""
+    """Logs failures as warnings. It is thread-safe."""
 
     def __init__(self, path: str | os.PathLike[str], prefix: str) -> None:
         self._path, self._prefix = os.path.abspath(path), prefix
         self._mutex = threading.Lock()
-        self._is_closed = False
+        self._is_closed = self._is_failing = False
 
     def load(self) -> Snapshot | None:
         try:
@@ -32,16 +32,22 @@ class CacheFile:
             log.warning('ignoring the cache file %s: %r', self._path, error)
             return None
 
-    def save(self, current: Callable[[], Snapshot], is_last: bool = False) -> None:
-        """Takes the snapshot in its turn, so that an older one never replaces a newer one."""
+    def save(self, current: Callable[[], Snapshot], is_last: bool = False) -> bool:
+        """Returns False if the write failed.
+
+        It takes the snapshot in its turn, so that an older one never replaces a newer one."""
         with self._mutex:
             if self._is_closed:
-                return
+                return True
             self._is_closed = is_last
             try:
                 self._write(current())
+                self._is_failing = False
             except OSError as error:
-                log.warning('cannot write the cache file %s: %s', self._path, error)
+                if not self._is_failing:
+                    log.warning('cannot write the cache file %s: %s', self._path, error)
+                self._is_failing = True
+            return not self._is_failing
 
     def _parse(self, document: Any) -> Snapshot:
         if _field(document, 'format', int) != FORMAT:

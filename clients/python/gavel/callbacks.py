@@ -1,4 +1,5 @@
 """Calls the program's callbacks and log handlers, which may block, away from the Loops."""
+import contextlib
 import functools
 import logging
 import threading
@@ -29,8 +30,10 @@ class Dispatcher:
         self._batches: deque[tuple[Iterable[Call], Future[None]]] = deque()
 
     def post(self, callback: Callable[..., object] | None, *arguments: object) -> None:
+        """Skips the call if no thread can be started, as in an atexit handler of Python 3.12."""
         if callback:
-            self.submit([functools.partial(callback, *arguments)])
+            with contextlib.suppress(RuntimeError):
+                self.submit([functools.partial(callback, *arguments)])
 
     def submit(self, calls: Iterable[Call]) -> Future[None]:
         """Takes each call from `calls` when the previous one has returned. The future reports the end."""

@@ -193,8 +193,9 @@ class Gavel:
           reload it gets the difference. The cache applies no further revision until it returns.
         - `on_state(state)`: gets each transition. It may run at the same time as `on_change`.
         - `file`: keeps a copy. If the cluster does not respond within 2 s, the cache starts from it, stale.
-        - `timeout`: how long to try the first load before its error is raised.
+        - `timeout`: how long to try the first load during an outage, before Unavailable is raised.
 
+        Without a valid file, a denial, `bad-file` or `partial-rights` is raised at once.
         The callbacks run on other threads. Their exceptions are logged."""
         replica = Replica(self._context, prefix, on_change, on_state, file, Dispatcher)
         call_in_background(functools.partial(replica.open, timeout), replica.close)

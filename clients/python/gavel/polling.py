@@ -29,9 +29,11 @@ class Reply:
 class Poller:
     """Serves one watch. `on_contact` must not block on a Loop."""
 
-    def __init__(self, context: Context, subject: str, stop: Stop, on_contact: OnContact | None) -> None:
+    def __init__(self, context: Context, subject: str, stop: Stop, on_contact: OnContact | None,
+                 logs_outages: bool) -> None:
         self.failure: GavelError | None = None  # This says why the current request has not succeeded.
         self._context, self._subject, self._stop, self._on_contact = context, subject, stop, on_contact
+        self._logs_outages = logs_outages
         self._silence = SILENCE
         self._has_contact = True
 
@@ -53,6 +55,9 @@ class Poller:
                 except Unavailable as failure:
                     self.failure = more_informative(self.failure, failure)
                     timeouts = timeouts + 1 if is_timeout(failure) else 0
+                except GavelError:
+                    self.failure = None  # An earlier member's failure must not hide a denial.
+                    raise
                 if time.monotonic() - began >= OUTAGE:
                     self._report(self.failure)
                 if time.monotonic() >= end:
@@ -81,7 +86,7 @@ class Poller:
         if self._has_contact == (failure is None):
             return
         self._has_contact = failure is None
-        if failure:
+        if failure and self._logs_outages:
             log.warning('the watch of %r has lost contact with the cluster: %s', self._subject, failure)
         if self._on_contact:
             self._on_contact(self._has_contact, failure)

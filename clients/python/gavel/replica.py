@@ -43,7 +43,7 @@ class Replica:
         # States have their own dispatcher, because a blocked on_change is one cause of `stale`.
         self._changes, self._states = dispatcher(), dispatcher()
         self._following, self._monitoring, self._saving = Stop(), Stop(), Stop()
-        self._watch = Watch(context, prefix, self._following, patience=math.inf, needs_all_rights=True)
+        self._watch = Watch(context, prefix, self._following, patience=math.inf, is_for_cache=True)
         self._first_load: Future[None] = Future()
         self._is_open = self._is_stopped = self._is_loaded = self._has_unsaved_changes = False
         self._covers: Stamp | None = None
@@ -91,7 +91,7 @@ class Replica:
             self._stop()
             raise
 
-    def close(self) -> Future[None] | None:
+    def close(self) -> Future[bool] | None:
         """Returns the future of the last write to the file, if there is one."""
         # At the exit of the interpreter, a stopped thread may be in the middle of a write.
         if self._is_stopped or self._is_inherited() or sys.is_finalizing():
@@ -158,8 +158,8 @@ class Replica:
     def _record_failure(self, error: Exception) -> None:
         self._failure = failure = error if isinstance(error, GavelError) else Unavailable(
             'bad-response', f'a response is malformed: {error!r}')
-        # Waiting does not help in these cases.
-        if (failure.status == 400 or failure.code == 'partial-rights') and not self._first_load.done():
+        # The opening waits only for the end of an outage.
+        if not isinstance(failure, Unavailable) and not self._first_load.done():
             self._first_load.set_exception(failure)
 
     async def _accept(self, batch: Batch) -> None:
@@ -218,7 +218,8 @@ class Replica:
     async def _save(self, file: CacheFile, stop: Stop) -> None:
         if self._has_unsaved_changes:
             self._has_unsaved_changes = False
-            await stop.result(in_thread(lambda: file.save(self.contents.snapshot)))
+            if not await stop.result(in_thread(lambda: file.save(self.contents.snapshot))):
+                self._has_unsaved_changes = True
 
     async def _keep_saving(self, file: CacheFile) -> None:
         with contextlib.suppress(Cancelled):

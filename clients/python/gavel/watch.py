@@ -34,10 +34,12 @@ class Watch:
 
     def __init__(self, context: Context, name: str, stop: Stop, *, since: str | None = None,
                  on_contact: OnContact | None = None, patience: float = PATIENCE,
-                 needs_all_rights: bool = False) -> None:
-        """`patience` limits the first request, so that a wrong address does not look like an idle watch."""
-        self.poller = Poller(context, name, stop, on_contact)
-        self._context, self._name, self._stop, self._needs_all_rights = context, name, stop, needs_all_rights
+                 is_for_cache: bool = False) -> None:
+        """`patience` limits the first request, so that a wrong address does not look like an idle watch.
+
+        A cache needs the rights for its whole prefix, and has its own warning for an outage."""
+        self.poller = Poller(context, name, stop, on_contact, logs_outages=not is_for_cache)
+        self._context, self._name, self._stop, self._is_for_cache = context, name, stop, is_for_cache
         self._position, self._reason = since, 'start'
         self._patience = patience
         self._is_current = False
@@ -116,7 +118,7 @@ class Watch:
         return reply, False
 
     def _checked(self, reply: Reply) -> Reply:
-        if self._needs_all_rights and 'gavel-partial' in reply.answer.headers:
+        if self._is_for_cache and 'gavel-partial' in reply.answer.headers:
             raise GavelError('partial-rights', f'the caller may read only a part of {self._name!r}: '
                              'grant read on all of it, or use a longer prefix')
         return reply

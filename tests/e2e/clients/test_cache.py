@@ -140,6 +140,7 @@ def test_a_cache_is_stale_during_an_outage_and_only_then(setup: SharedSetup) -> 
     driver.await_state('ready')
     assert driver.read()['entries'] == setup.entries(app)
     assert driver.take('change', 'cache')['revision'] == revision
+    assert len(driver.log().splitlines()) == 1
     assert all(each['state'] == 'ready' for each in idle.has('state', 'cache')) and not idle.log()
 
     # After a system suspend, the first read is stale although no timer has run.
@@ -177,10 +178,6 @@ def test_a_cache_never_shows_a_part_of_its_prefix_as_the_whole(setup: SharedSetu
     token.write_text(cluster.enrol(name, part).token)
     setup.write({f'{app}public/a': 'old', f'{app}secret': 'old'})
     driver = setup.driver(GAVEL_TOKEN_FILE=str(token))
-    for prefix, code in ((app, 'partial-rights'), ('elsewhere/', 'forbidden')):
-        driver.send('cache', code, prefix=prefix, timeout=1)
-        assert driver.take('ended', code)['code'] == code
-
     cluster.allow(name, whole)
     driver.cache(app)
     before = setup.entries(app)
@@ -197,6 +194,26 @@ def test_a_cache_never_shows_a_part_of_its_prefix_as_the_whole(setup: SharedSetu
     driver.await_state('ready')
     assert changes_of(driver.take('change', 'cache')) == as_changes(values)
     assert driver.read()['entries'] == setup.entries(app)
+
+
+@functools.partial(in_one_cluster, cluster=functools.partial(AccessCluster, size=1),
+                   start=AccessCluster.deny_by_default)
+def test_a_denied_cache_fails_at_once_or_starts_from_its_file(setup: SharedSetup) -> None:
+    cluster, app, file = setup.cluster, setup.prefix, file_of(setup)
+    assert isinstance(cluster, AccessCluster)
+    valid, unknown = file.with_name('valid.token'), file.with_name('unknown.token')
+    valid.write_text(cluster.enrol(setup.language, {'config': f'{app}public/', 'allow': ['read']}).token)
+    unknown.write_text(f'gavel_{"0" * 16}_{"0" * 64}')
+    for token, prefix, code in ((valid, app, 'partial-rights'), (valid, 'elsewhere/', 'forbidden'),
+                                (unknown, app, 'unauthenticated'),
+                                (file.with_name('missing.token'), app, 'bad-file')):
+        driver = setup.driver(GAVEL_TOKEN_FILE=str(token))
+        driver.faults.script(Rejection(503, 'no-leader'))  # An earlier failure must not hide the cause.
+        driver.send('cache', 'denied', prefix=prefix, timeout=60)
+        assert driver.take('ended', 'denied', 10)['code'] == code
+        file.write_text(json.dumps({'format': 1, 'prefix': prefix, 'revision': 1, 'entries': []}))
+        assert driver.cache(prefix, file=str(file))['state'] == 'stale'
+        assert driver.read()['error_code'] == code
 
 
 def file_of(setup: SharedSetup) -> Path:
@@ -273,3 +290,14 @@ def test_an_unusable_cache_file_causes_a_warning_and_is_ignored(setup: SharedSet
     await_that('the failed write is logged', lambda: 'no-such-folder' in driver.log(), 5)
     revision = setup.write({f'{app}a': 'new'})
     assert driver.take('change', 'cache')['revision'] == revision
+
+
+@at_one_member
+def test_a_failed_write_of_the_cache_file_is_retried_without_a_further_change(setup: SharedSetup) -> None:
+    driver, file = setup.driver(), file_of(setup).parent / 'later/cache.json'
+    revision = setup.write({f'{setup.prefix}a': 'v'})
+    driver.cache(setup.prefix, file=str(file))
+    await_that('the failed write is logged', lambda: str(file) in driver.log(), 5)
+    file.parent.mkdir()
+    await_that('the file is written', file.exists, 5)
+    expect_saved(setup, file, revision)

@@ -392,6 +392,19 @@ def test_blocks_that_end_while_the_interpreter_exits_release_everything(run: Run
         assert not setup.sessions()
 
 
+def test_a_cache_can_be_closed_when_no_thread_can_be_started(run: Run, tmp_path: Path) -> None:
+    with setup_for(run, 'python', cluster=one_member) as setup, program(setup, f'''
+        from unittest import mock
+        cache = Gavel().cache('app/', file='{tmp_path}/cache.json', on_state=print)
+        os.unlink('{tmp_path}/cache.json')
+        # Python 3.12 does this in an atexit handler.
+        with mock.patch.object(threading.Thread, 'start', side_effect=RuntimeError):
+            cache.close()
+        assert cache.state == 'stopped' and os.path.exists('{tmp_path}/cache.json')
+            '''):
+        pass
+
+
 def test_a_client_can_be_passed_to_another_process(run: Run) -> None:
     with setup_for(run, 'python', cluster=one_member) as setup, program(setup, '''
         from concurrent.futures import ProcessPoolExecutor

@@ -16,17 +16,22 @@ export class CacheFile {
     #path;
     #prefix;
     #warn;
+    #closed;
     #writing = Promise.resolve();
     #isQueued = false;
     #isFailing = false;
     /** @type {Timer | undefined} */
     #timer;
 
-    /** @param {string} path @param {string} prefix @param {(message: string) => void} warn */
-    constructor(path, prefix, warn) {
+    /**
+     * A failed write is retried until `closed` is aborted.
+     * @param {string} path @param {string} prefix @param {(message: string) => void} warn @param {AbortSignal} closed
+     */
+    constructor(path, prefix, warn, closed) {
         this.#path = path;
         this.#prefix = prefix;
         this.#warn = warn;
+        this.#closed = closed;
     }
 
     async load() {
@@ -45,9 +50,10 @@ export class CacheFile {
         this.#timer = undefined;
         if (!this.#isQueued) {
             this.#isQueued = true;
-            this.#writing = this.#writing.then(() => {
+            this.#writing = this.#writing.then(async () => {
                 this.#isQueued = false;
-                return this.#write(contents());
+                await this.#write(contents());
+                if (this.#isFailing && !this.#closed.aborted) this.saveSoon(contents);
             });
         }
         return this.#writing;

@@ -91,7 +91,7 @@ const platform = {
     randomId,
     channel: () => started ??= startWorker(),
     exit: isMainThread ? exit : undefined,
-    cacheFile: (path, prefix, warn) => new CacheFile(absolute(path), prefix, warn),
+    cacheFile: (path, prefix, warn, closed) => new CacheFile(absolute(path), prefix, warn, closed),
 };
 
 export class Gavel extends Client {
