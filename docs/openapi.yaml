@@ -2954,7 +2954,7 @@ components:
     Heartbeat:
       name: heartbeat
       in: query
-      description: Send a bookmark on the stream this often instead of every 15s. The minimum is 1s.
+      description: Send a bookmark on the stream this often instead of every 15s. The minimum is 1s. It cannot be combined with `wait`.
       schema: {$ref: '#/components/schemas/Duration'}
     LastEventId:
       name: last_event_id

@@ -148,13 +148,14 @@ TEST(ClusterSnapshot, IsNoSilenceOnAStreamThatIsOpen) {
     const Answer put = writer.call("PUT", "/v1/config/app/a", "while it is frozen");
     ASSERT_TRUE(put.ok());
     write_large_values(cluster, leader, 32, 4);  // More than waits for it in the queue.
-    write_beyond_the_log(cluster, leader, away, put.json().value("revision", 0UL));
+    const Answer missed = cluster.client(leader).call("PUT", "/v1/config/app/a", "in the snapshot");
+    ASSERT_TRUE(missed.ok());
+    write_beyond_the_log(cluster, leader, away, missed.json().value("revision", 0UL));
     cluster.signal(away, SIGCONT);
     ASSERT_TRUE(eventually(
         [&] { return metric(cluster.client(away), "gavel_snapshots_installed_total") >= 1; }, 30s));
-    // The large values have pushed what is behind it out of the history: it is told so, and what
-    // comes next.
-    std::vector<std::string> expected{"before", "while it is frozen", "(reset)"};
+    // The snapshot has the history of the prefix, although the large values exceed its limit.
+    std::vector<std::string> expected{"before", "while it is frozen", "in the snapshot"};
     EXPECT_TRUE(eventually([&] { return watcher.seen() == expected; }, 30s));
     // The writer's connection may have rested beyond the idle timeout by now.
     ASSERT_TRUE(cluster.client(leader).call("PUT", "/v1/config/app/a", "after").ok());

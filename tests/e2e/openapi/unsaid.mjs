@@ -78,7 +78,7 @@ const rules = {
         watchSomething(request);
         if (wantsSnapshot(request)) drop(request, 'wait');
         else if (chance.often(80) && !has(request, 'wait')) set(request, 'wait', '10ms');
-        if (!has(request, 'wait')) drop(request, 'values');
+        for (const name of has(request, 'wait') ? ['heartbeat'] : ['values', 'consistency']) drop(request, name);
     },
     streamEvents: watchSomething,
     getPageFile(request, values, chance) {
@@ -191,6 +191,7 @@ function wantsSnapshot(request) {
 function watchSomething(request) {
     if (!['prefix', 'key', 'locks'].some(each => has(request, each))) set(request, 'prefix', 'app/');
     if (wantsSnapshot(request)) drop(request, 'since');
+    if (has(request, 'heartbeat')) set(request, 'heartbeat', '1s');
 }
 
 function nameOneOfFew(request, values, chance) {

@@ -6,8 +6,8 @@ from support.cluster import Cluster
 from support.member import FOR_MANY_LARGE_VALUES, MIB, Member
 from support.run import Run
 
-SHARE = 64 * MIB
-OPTIONS = ['--state-map-size=128MiB', *FOR_MANY_LARGE_VALUES]
+SHARE = 80 * MIB  # The watch history takes 32 MiB of it.
+OPTIONS = ['--state-map-size=160MiB', *FOR_MANY_LARGE_VALUES]
 
 
 def acquire_many(member: Member, number: int) -> int:
