@@ -30,7 +30,7 @@ public:
         std::uint64_t serial{};
         std::uint64_t weight{};  // This is above zero.
         std::uint8_t category{};
-        auto operator<=>(const Item&) const = default;
+        auto operator<=>(const Item&) const = default;  // NOLINT(modernize-use-nullptr)
     };
     struct Victims {
         std::string prefix{};
