@@ -78,7 +78,8 @@ Ptr<Change> RetainedChanges::take(Step& step, Revision revision) {
 }
 
 void RetainedChanges::discard(Step& step, Revision revision) {
-    share_.remove(item_of(changes_.at(revision)));
+    // The at() of Abseil would add a shared library that the container image does not have.
+    share_.remove(item_of(changes_.find(revision)->second));
     const Ptr<Change> change = take(step, revision);
     for (const Event& event : change->events)
         gaps_.record(step, exact_pattern(subject_of(event.body)), revision);
