@@ -75,7 +75,7 @@ def test_a_member_that_was_offline_catches_up_with_a_full_state(run: Run) -> Non
 
 
 def test_one_full_volume_stops_only_its_member_until_space_is_freed(run: Run) -> None:
-    with Cluster(run, options=['--request-timeout=3s', *FOR_LARGE_VALUES], volume_mib=512) as cluster:
+    with Cluster(run, options=['--request-timeout=3s', *FOR_LARGE_VALUES], volume_mib=600) as cluster:
         cluster.start()
         full = cluster.leader()
         other = next(member for member in cluster.members if member is not full)

@@ -63,11 +63,16 @@ def is_rejected(answer: Answer) -> bool:
 
 
 def fill(cluster: Cluster) -> None:
-    has_warned = False
-    for number in range(200):
+    """Writes until rejections persist. The first ones discard older watch history, which makes space."""
+    has_warned, rejections = False, 0
+    for number in range(400):
         has_warned = has_warned or bool(cluster.members[0].alarm(STATE_ALARM))
-        if is_rejected(cluster.put(f'large/{number}', MIB)):
-            assert has_warned, 'no alarm came before the rejection'
+        rejections = rejections + 1 if is_rejected(cluster.put(f'large/{number}', MIB)) else 0
+        assert has_warned or not rejections, 'no alarm came before the rejection'
+        if rejections == 16:
+            for member in cluster.members:
+                member.await_state_written()
+        if rejections == 17:
             return
         assert all(member.runs() for member in cluster.members)
     raise AssertionError('no write is rejected')
