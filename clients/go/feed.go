@@ -14,10 +14,6 @@ const (
 	// A member that sends nothing for this long, beyond the wait of a poll, is left for the next one.
 	usualSilence   = 2 * time.Second
 	longestSilence = 16 * time.Second
-
-	// Version 0.2.0 does not report that a response is full, but fills it only up to these limits.
-	fullPollEvents = 1000
-	fullPollBytes  = 4 << 20
 )
 
 // A feed reads the snapshots and changes for one watch, observer or cache, and retries through outages. It is
@@ -80,6 +76,13 @@ func (f *feed) pollOnce(ctx context.Context, since string, wait time.Duration) (
 		target += "&consistency=linearizable"
 	}
 	sent := f.client.now()
+	var barrier int64
+	if !isLinearizable && f.isForCache {
+		var err error
+		if barrier, err = f.currentRevision(ctx); err != nil {
+			return batch{}, err
+		}
+	}
 	got, err := f.attempt(ctx, target, wait)
 	if isLinearizable && asError(err).Status == 400 {
 		f.oldMemberUntil = f.client.clock() + oldClusterTime
@@ -97,9 +100,20 @@ func (f *feed) pollOnce(ctx context.Context, since string, wait time.Duration) (
 		if got.lacksLeader() && len(polled.Events) == 0 {
 			return batch{}, &Error{Code: "no-leader", Detail: "the member has no leader", Status: got.status, kind: ErrUnavailable}
 		}
-		isCurrent = isCurrent && !got.lacksLeader() && len(polled.Events) < fullPollEvents && len(got.body) < fullPollBytes
+		isCurrent = isCurrent && polled.Since >= barrier
 	}
 	return batch{polled.updates(), polled.Position, sent, isCurrent}, nil
+}
+
+// currentRevision serves caches on version 0.2.0, which has no linearizable polls. A poll is as current once it
+// has reached the revision of this read.
+func (f *feed) currentRevision(ctx context.Context) (int64, error) {
+	var first page
+	got, err := f.attempt(ctx, "/v1/config?"+f.filter+"&keys_only=true&limit=1", 0)
+	if err == nil {
+		err = got.decode(&first)
+	}
+	return first.Revision, err
 }
 
 // snapshot returns all pages of a prefix as updates. It fetches them at once, because the cluster keeps their
@@ -190,6 +204,7 @@ func (f *feed) retry(ctx context.Context, patience time.Duration, attempt func()
 
 type pollResponse struct {
 	Position string
+	Since    int64
 	More     bool
 	Events   []struct {
 		Entry

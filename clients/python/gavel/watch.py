@@ -14,8 +14,6 @@ from .polling import OnContact, Poller, Reply
 from .scheduling import Stop
 
 POLL = 1.5
-# Version 0.2.0 does not say whether it has cut a response, which it does at these sizes.
-FULL_EVENTS, FULL_BYTES = 1000, 4 << 20
 
 
 @dataclass
@@ -67,14 +65,25 @@ class Watch:
 
     async def _changes(self, position: str) -> Batch:
         wait = POLL if self._is_current else 0
+        barrier, covers = await self._barrier()
         reply, is_linearizable = await self._poll(f'&since={quote(position)}', wait)
         page = reply.answer.json()
-        may_be_cut = len(page['events']) >= FULL_EVENTS or len(reply.answer.body) >= FULL_BYTES
-        self._is_current = not (page.get('more') or (may_be_cut and not is_linearizable))
         self._position = page['position']
         revision, _, history = page['position'].partition('.')
+        if is_linearizable or not self._is_for_cache:
+            self._is_current, covers = not page.get('more'), reply.sent
+        else:
+            self._is_current = covers is not None and int(revision) >= barrier
         return Batch(None, _revisions(page['events'], history), int(revision),
-                     reply.sent if self._is_current else None)
+                     covers if self._is_current else None)
+
+    async def _barrier(self) -> tuple[int, Stamp | None]:
+        """Version 0.2.0 has no linearizable polls. A poll is as current once it has reached this read."""
+        if not self._is_for_cache or self._context.clock() >= self._context.plain_polls_until:
+            return 0, None
+        request = Request('GET', f'/v1/config?prefix={quote(self._name)}&keys_only=true&limit=1')
+        reply = await self.poller.send(lambda _: request)
+        return reply.answer.json()['revision'], reply.sent
 
     async def _snapshot(self) -> Batch:
         """Reads all pages before it returns any, so that a slow consumer cannot outlast the revision."""

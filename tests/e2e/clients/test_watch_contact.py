@@ -73,8 +73,6 @@ def test_a_cache_works_with_0_2_0_and_retries_linearizable_polls_once_a_minute(s
     driver.reject_everything()
     driver.ask('sleep', seconds=5)
     revision = setup.write({f'{app}{number}': 'v' for number in range(1500)})
-    for member in setup.cluster.members:  # Its polls show only what the member has applied.
-        assert member.ask('GET', f'/v1/config/{app}a?consistency=stale&min_revision={revision}').ok
     reads: list[dict[str, Any]] = []
 
     def was_ready() -> bool:
