@@ -18,6 +18,8 @@ inline constexpr FormatLevel files_level = 7;
 inline constexpr FormatLevel sequence_level = 8;
 inline constexpr FormatLevel typed_health_level = 8;
 inline constexpr FormatLevel fair_history_level = 8;
+inline constexpr FormatLevel tenant_level = 8;
+inline constexpr FormatLevel long_names_level = 8;
 // This program supports all levels up to this one.
 inline constexpr FormatLevel newest_level = 8;
 

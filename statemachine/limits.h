@@ -62,6 +62,10 @@ struct Limits {
     std::uint64_t retained_history_bytes = 16ULL << 20;
     std::int64_t retained_history_ms = 3'600'000;
     std::size_t history_gaps = 2'048;
+    // From level 8 on. With access control, operators may exceed `sessions`, `locks_held`,
+    // `waiters`, `tokens` and the number of lock-delays by the reserve.
+    std::size_t operator_reserve = 1'024;
+    std::size_t issuers = 64;
 };
 
 // The oldest versions of keys that a command removes if it is marked with Entry::spares_room.
@@ -70,7 +74,8 @@ inline constexpr std::size_t versions_shed_per_command = 64;
 // Bounds of single fields, of lists and of whole commands. Whatever lets something in (the API, the
 // options) refuses what is beyond them, and so does whatever decodes it again (proto/): both take
 // the numbers from here. A member that could not decode what was chosen would end.
-inline constexpr std::size_t name_bytes_max = 400;   // Names of locks and keys.
+inline constexpr std::size_t name_bytes_max = 400;  // Names of locks, and of keys below level 8.
+inline constexpr std::size_t key_name_bytes_max = 2'048;
 inline constexpr std::size_t label_bytes_max = 256;  // Session names, authors, reasons, types.
 inline constexpr std::size_t metadata_bytes_max = 4'096;
 inline constexpr std::size_t schema_bytes_max = 64 << 10;
@@ -97,6 +102,13 @@ inline constexpr std::size_t caller_names_max = 16;         // Of its certificat
 inline constexpr std::size_t token_digest_bytes = 32;
 inline constexpr std::size_t noted_tokens_max = 1'024;  // In one command.
 inline constexpr std::int64_t token_ttl_ms_max = 3'660LL * 24 * 3600 * 1000;
+inline constexpr std::size_t issuer_text_bytes_max = 512;  // Each text of an issuer but its keys.
+inline constexpr std::size_t issuer_keys_bytes_max = 64 << 10;
+inline constexpr std::size_t rules_per_issuer_max = 64;
+inline constexpr std::size_t claims_per_rule_max = 8;
+inline constexpr std::size_t subject_bytes_max = 512;
+inline constexpr std::int64_t sign_in_ttl_ms_max = 24LL * 3600 * 1000;
+inline constexpr std::int64_t rotation_grace_ms_max = 24LL * 3600 * 1000;
 // Encoded: a value of the largest size and what goes with it.
 inline constexpr std::size_t command_bytes_max = value_bytes_max + (64 << 10);
 

@@ -204,12 +204,14 @@ private:
         }
         if (registry_.state()->is_on()) {
             step.caller = &entry.caller;
+            step.rights = authoriser.rights().get();
             step.identity = &authoriser.rights()->identity();
         }
         Answer answer = answer_once_per_key(step, entry);
         if (!step.events.empty()) step.signer = step.identity_name();
         step.caller = nullptr;
         step.identity = nullptr;
+        step.rights = nullptr;
         return answer;
     }
 
@@ -515,7 +517,7 @@ private:
     void place(Ptr<KeyDelay> value, std::uint64_t) { delays_.load(std::move(value)); }
     void place(Ptr<Quota> value, std::uint64_t hash) { quotas_.load(std::move(value), hash); }
     void place(Ptr<Schema> value, std::uint64_t hash) { schemas_.load(std::move(value), hash); }
-    template <OneOf<AccessSwitch, Policy, Identity, AccessToken> OfAccess>
+    template <OneOf<AccessSwitch, Policy, Identity, AccessToken, Issuer> OfAccess>
     void place(Ptr<OfAccess> value, std::uint64_t) {
         registry_.load(std::move(value));
     }

@@ -91,6 +91,7 @@ public:
 
     // Never null. Another object after each change.
     const Ptr<AccessState>& access() const;
+    IdentityUsage usage_of(IdentityId identity) const;
     // Why the command would be refused if it were the next one.
     std::optional<Denied> denial(const Caller& caller, const Command& command) const;
     std::optional<Denied> denial_of_keep_alive(const Caller& caller, SessionId session) const;

@@ -182,7 +182,14 @@ struct LimitReached {
         // Of the caller's Allowance.
         own_sessions,
         own_idempotency_keys,
-        own_waits
+        own_waits,
+        // From level 8 on.
+        own_locks,
+        own_lock_bytes,
+        own_lock_delays,
+        own_clients,
+        own_tokens,
+        issuers
     };
     What what{};
     bool operator==(const LimitReached&) const = default;
@@ -309,7 +316,12 @@ struct AccessRefused {
         certificate_taken,  // Likewise.
         token_taken,
         built_in,  // The identity `name` cannot be changed so.
-        last_operator
+        last_operator,
+        // From level 8 on.
+        no_such_issuer,
+        issuer_changed,       // The JWT must be verified again.
+        operator_from_claim,  // The name of the operator `name` was taken from a claim.
+        not_rotatable         // The caller presented no token, an invitation or a sign-in token.
     };
     Reason reason{};
     std::string name{};

@@ -69,7 +69,8 @@ struct Lock {
     DurationMs delay{};     // Nobody is granted the lock until EndLockDelay; 0: no delay.
     Revision delayed_at{};  // What began the delay, and when.
     TimeMs delayed_since{};
-    TimeMs delay_ends{};  // By the age clock; 0: the delay began at level 1, or there is none.
+    TimeMs delay_ends{};       // By the age clock; 0: the delay began at level 1, or there is none.
+    IdentityId delay_owner{};  // The delay counts against this identity, from level 8 on.
     bool operator==(const Lock&) const = default;
 };
 
@@ -121,6 +122,7 @@ struct KeyDelay {
     std::string key{};
     Revision begun{};
     DurationMs delay{};
+    IdentityId owner{};  // The delay counts against this identity, from level 8 on.
     bool operator==(const KeyDelay&) const = default;
 };
 
@@ -347,8 +349,8 @@ enum class Table : std::uint8_t {
 //                       identity's key also 8 bytes, big-endian owner
 //   holders             8 bytes, big-endian session, and the lock's name
 //   schemas, quotas     a slash, for no key may be empty, and the prefix
-//   access              'i' or 'p' and the name of an identity or policy; 's' for the switch;
-//                       't' and 8 bytes, big-endian id of a token
+//   access              'i', 'j' or 'p' and the name of an identity, issuer or policy; 's' for the
+//                       switch; 't' and 8 bytes, big-endian id of a token
 //   writes              'k' and 8 bytes, big-endian revision of a plain key; 'c' and the 24 bytes,
 //                       big-endian, of a client's WriteName
 //   gaps                'w' for the watch history or 'k' for the key history, and the pattern
@@ -363,7 +365,7 @@ using RowValue =
     std::variant<std::monostate, Ptr<Session>, Ptr<Lock>, Ptr<Waiter>, Ptr<KeyValue>, Ptr<Change>,
                  Ptr<RequestRecord>, Ptr<IdempotencyRecord>, Ptr<Holder>, Ptr<PastVersion>,
                  Ptr<Quota>, Ptr<Schema>, Ptr<AccessSwitch>, Ptr<Policy>, Ptr<Identity>,
-                 Ptr<AccessToken>, Ptr<KeyDelay>, Ptr<WriteRecord>, Ptr<HistoryGap>>;
+                 Ptr<AccessToken>, Ptr<KeyDelay>, Ptr<WriteRecord>, Ptr<HistoryGap>, Ptr<Issuer>>;
 
 struct Row {
     Row() = default;

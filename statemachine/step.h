@@ -3,6 +3,8 @@
 #include <string_view>
 #include <vector>
 
+#include "statemachine/access/rights.h"
+#include "statemachine/limits.h"
 #include "statemachine/outcomes.h"
 #include "statemachine/rows/rows.h"
 #include "statemachine/state.h"
@@ -29,6 +31,7 @@ struct Step {
     // Who has proved to ask for it. Null: anonymous without access control, or the cluster.
     const Caller* caller{};
     const Identity* identity{};
+    const Rights* rights{};
     std::vector<EventBody> events{};
     std::vector<SettledWait> settled{};
     std::vector<Ptr<KeyValue>> got{};    // By the gets of a transaction.
@@ -44,7 +47,13 @@ struct Step {
         if (identity == nullptr && level >= signature_level) return signer;
         return owner() != anonymous_id ? identity->name : std::string();
     }
-    Allowance allowance() const { return identity != nullptr ? identity->allowance : Allowance{}; }
+    Allowance allowance() const { return rights != nullptr ? rights->allowance() : Allowance{}; }
+    // Returns by how much the caller may exceed a limit of the whole cluster.
+    std::size_t reserve(const Limits& limits) const {
+        const bool has_reserve =
+            level >= tenant_level && rights != nullptr && rights->is_operator();
+        return has_reserve ? limits.operator_reserve : 0;
+    }
 };
 
 }  // namespace gavel::statemachine

@@ -26,6 +26,7 @@ struct AccessState {
     ByName<Policy> policies{};
     ByName<Identity> identities{};
     std::map<TokenId, Ptr<AccessToken>> tokens{};
+    ByName<Issuer> issuers{};
 
     // These indexes are derived from the rows above.
     std::map<IdentityId, Ptr<Rights>> rights{};
@@ -42,6 +43,9 @@ struct AccessState {
     Ptr<Rights> rights_of(IdentityId id) const;
     Ptr<Rights> rights_of_name(std::string_view name) const;
     Ptr<AccessToken> token(TokenId id) const;
+    std::uint64_t token_count(IdentityId id) const;
+    // Returns whether a caller can still authenticate as the identity without signing in again.
+    bool has_credentials(IdentityId id) const;
 };
 
 // Returns whether the invitation allows this data directory to join under this name.

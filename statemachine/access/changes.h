@@ -50,7 +50,37 @@ struct RemoveToken {
     bool operator==(const RemoveToken&) const = default;
 };
 
-using AccessChange = std::variant<EnableAccess, SetPolicy, RemovePolicy, SetIdentity,
-                                  RemoveIdentity, AddToken, RemoveToken>;
+// The following changes exist from level 8 on.
+struct SetIssuer {
+    Issuer issuer{};
+    bool operator==(const SetIssuer&) const = default;
+};
+// Removes an issuer and the tokens that were issued for its JWTs.
+struct RemoveIssuer {
+    std::string name{};
+    bool operator==(const RemoveIssuer&) const = default;
+};
+// Issues a token for a JWT that the receiving member has verified. If that JWT already has a token
+// with more than half of its lifetime left, the outcome names that token instead.
+struct SignIn {
+    TokenId id{};
+    std::string digest{};
+    std::string identity{};
+    SignInOrigin origin{};
+    Revision issuer_revision{};  // The JWT was verified against this version of the issuer.
+    bool may_be_operator{};      // This is false if the identity's name was taken from a claim.
+    bool operator==(const SignIn&) const = default;
+};
+// Gives the caller a successor of the token that it presented.
+struct RotateToken {
+    TokenId id{};
+    std::string digest{};
+    DurationMs grace{};  // The presented token stays valid for at most this long.
+    bool operator==(const RotateToken&) const = default;
+};
+
+using AccessChange =
+    std::variant<EnableAccess, SetPolicy, RemovePolicy, SetIdentity, RemoveIdentity, AddToken,
+                 RemoveToken, SetIssuer, RemoveIssuer, SignIn, RotateToken>;
 
 }  // namespace gavel::statemachine

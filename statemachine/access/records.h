@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -39,18 +40,13 @@ struct Rule {
     // An empty name or one that ends in '/' is a prefix. Any other name must match exactly.
     std::string name{};
     Verbs verbs{};
+    // If set, each "${identity}" in the name stands for the caller's name. Rules that were stored
+    // below level 8 never have this, so they keep their literal meaning.
+    bool is_template{};
     bool operator==(const Rule&) const = default;
 };
 
-struct Policy {
-    std::string name{};
-    std::vector<Rule> rules{};
-    bool is_operator{};
-    Revision revision{};  // This is the revision of the latest change.
-    bool operator==(const Policy&) const = default;
-};
-
-// Limits one identity's use of shared resources. A value of 0 means no limit.
+// Limits one identity's use of shared resources. A value of 0 means that the limit is not set.
 struct Allowance {
     std::uint64_t sessions{};
     std::uint64_t idempotency_keys{};
@@ -58,7 +54,25 @@ struct Allowance {
     // Each member enforces these two limits separately.
     std::uint64_t streams{};
     std::uint64_t rate{};  // This counts requests per second.
+
+    // The other limits exist from level 8 on. IdentityUsage says what they count.
+    std::uint64_t locks{};
+    std::uint64_t lock_bytes{};
+    std::uint64_t lock_delays{};
+    std::uint64_t clients{};
+    std::uint64_t tokens{};
+    std::uint64_t registrations{};  // Each member counts its own Consul services and checks.
     bool operator==(const Allowance&) const = default;
+};
+
+struct Policy {
+    std::string name{};
+    std::vector<Rule> rules{};
+    bool is_operator{};
+    Revision revision{};  // This is the revision of the latest change.
+    // These are the default limits of the policy's identities, from level 8 on.
+    Allowance allowance{};
+    bool operator==(const Policy&) const = default;
 };
 
 struct Identity {
@@ -69,6 +83,41 @@ struct Identity {
     IdentityId id{};
     Revision revision{};  // This is the revision of the latest change.
     bool operator==(const Identity&) const = default;
+};
+
+// Requires a claim of a JWT to match a pattern, in which '*' matches any text.
+struct ClaimPattern {
+    std::string claim{};  // This is a top-level name, or a JSON Pointer if it starts with '/'.
+    std::string pattern{};
+    bool operator==(const ClaimPattern&) const = default;
+};
+
+// Maps the JWTs that match all the patterns to an identity.
+struct ClaimRule {
+    std::vector<ClaimPattern> claims{};
+    std::string identity{};  // Each "${CLAIM}" in it stands for the value of that claim.
+    bool operator==(const ClaimRule&) const = default;
+};
+
+// A platform whose JWTs can be exchanged for access tokens, from level 8 on. The member that
+// receives a JWT verifies it, so the state machine does not interpret the keys or the rules.
+struct Issuer {
+    std::string name{};
+    std::string issuer{};  // The "iss" claim must equal this.
+    std::string audience{};
+    std::string keys{};              // This is a JWK Set with only public keys.
+    std::vector<ClaimRule> rules{};  // The first rule that matches decides.
+    DurationMs token_ttl{};
+    Revision revision{};  // This is the revision of the latest change.
+    bool operator==(const Issuer&) const = default;
+};
+
+// Says which JWT an access token was issued for.
+struct SignInOrigin {
+    std::string issuer{};  // This is Issuer::name.
+    std::string subject{};
+    std::string jwt_digest{};  // This is the SHA-256 hash of the whole JWT.
+    bool operator==(const SignInOrigin&) const = default;
 };
 
 // Authenticates an identity, or invites one member to join.
@@ -83,6 +132,9 @@ struct AccessToken {
     TimeMs used_at{};     // This is a date, or 0 if the token is unused.
     // Identifies the data directory that joined with this invitation, which may repeat its request.
     std::uint64_t incarnation{};
+    // These two exist from level 8 on.
+    std::optional<SignInOrigin> origin{};
+    TokenId replaces{};  // This token was created by rotating that one, or 0.
     bool operator==(const AccessToken&) const = default;
 };
 

@@ -31,6 +31,7 @@ public:
     void load(const Ptr<Policy>& row) { loaded_.policies[row->name] = row; }
     void load(const Ptr<Identity>& row) { loaded_.identities[row->name] = row; }
     void load(const Ptr<AccessToken>& row) { loaded_.tokens[row->id] = row; }
+    void load(const Ptr<Issuer>& row) { loaded_.issuers[row->name] = row; }
     // Returns false if no sequence of commands can have produced the loaded rows.
     [[nodiscard]] bool finish_load();
     void append_rows(std::vector<Row>& rows) const;

@@ -58,6 +58,9 @@ public:
 
     const Identity& identity() const { return *identity_; }
     IdentityId id() const { return identity_->id; }
+    // Returns the limits in effect. Each is the identity's own if it has one, and otherwise the
+    // highest that one of its policies sets.
+    const Allowance& allowance() const { return allowance_; }
     bool is_operator() const { return is_operator_; }
     // Returns whether every verb is allowed on every name, as it is without access control.
     bool has_everything() const;
@@ -90,6 +93,7 @@ private:
     Ptr<Identity> identity_;
     std::vector<Ptr<Policy>> policies_;
     bool is_operator_;
+    Allowance allowance_;
 };
 
 }  // namespace gavel::statemachine
