@@ -15,33 +15,73 @@ namespace {
 
 using namespace statemachine;  // NOLINT(google-build-using-namespace)
 
+template <class M>
+void put_allowance(const Allowance& from, M& to) {
+    static_assert(fields_of<Allowance> == 11);
+    to.set_sessions(from.sessions);
+    to.set_idempotency_keys(from.idempotency_keys);
+    to.set_waits(from.waits);
+    to.set_streams(from.streams);
+    to.set_rate(from.rate);
+    to.set_locks(from.locks);
+    to.set_lock_bytes(from.lock_bytes);
+    to.set_lock_delays(from.lock_delays);
+    to.set_clients(from.clients);
+    to.set_tokens(from.tokens);
+    to.set_registrations(from.registrations);
+}
+
 void put_into(const Policy& from, schema::Policy& to) {
-    static_assert(fields_of<Policy> == 4);
-    static_assert(fields_of<Rule> == 3);
+    static_assert(fields_of<Policy> == 5);
+    static_assert(fields_of<Rule> == 4);
     to.set_name(from.name);
     for (const Rule& rule : from.rules) {
         auto& listed = *to.add_rules();
         listed.set_realm(static_cast<std::uint32_t>(rule.realm));
         listed.set_name(rule.name);
         listed.set_verbs(rule.verbs);
+        listed.set_is_template(rule.is_template);
     }
     to.set_is_operator(from.is_operator);
     to.set_revision(from.revision);
+    if (from.allowance != Allowance{}) put_allowance(from.allowance, *to.mutable_allowance());
 }
 
 void put_into(const Identity& from, schema::Identity& to) {
     static_assert(fields_of<Identity> == 6);
-    static_assert(fields_of<Allowance> == 5);
     to.set_name(from.name);
     for (const auto& name : from.policies) to.add_policies(name);
     for (const auto& name : from.certificates) to.add_certificates(name);
-    to.set_sessions(from.allowance.sessions);
-    to.set_idempotency_keys(from.allowance.idempotency_keys);
-    to.set_waits(from.allowance.waits);
-    to.set_streams(from.allowance.streams);
-    to.set_rate(from.allowance.rate);
+    put_allowance(from.allowance, to);
     to.set_id(from.id);
     to.set_revision(from.revision);
+}
+
+void put_into(const Issuer& from, schema::Issuer& to) {
+    static_assert(fields_of<Issuer> == 7);
+    static_assert(fields_of<ClaimRule> == 2 && fields_of<ClaimPattern> == 2);
+    to.set_name(from.name);
+    to.set_issuer(from.issuer);
+    to.set_audience(from.audience);
+    to.set_keys(from.keys);
+    for (const ClaimRule& rule : from.rules) {
+        auto& listed = *to.add_rules();
+        for (const ClaimPattern& claim : rule.claims) {
+            auto& required = *listed.add_claims();
+            required.set_claim(claim.claim);
+            required.set_pattern(claim.pattern);
+        }
+        listed.set_identity(rule.identity);
+    }
+    to.set_token_ttl_ms(from.token_ttl);
+    to.set_revision(from.revision);
+}
+
+void put_into(const SignInOrigin& from, schema::SignInOrigin& to) {
+    static_assert(fields_of<SignInOrigin> == 3);
+    to.set_issuer(from.issuer);
+    to.set_subject(from.subject);
+    to.set_jwt_digest(from.jwt_digest);
 }
 
 void put_into(const AddToken& from, schema::AddToken& to) {
@@ -83,6 +123,36 @@ void put(const RemoveToken& from, schema::AccessChange& to) {
     static_assert(fields_of<RemoveToken> == 1);
     to.set_remove_token(from.id);
 }
+void put(const SetIssuer& from, schema::AccessChange& to) {
+    static_assert(fields_of<SetIssuer> == 1);
+    put_into(from.issuer, *to.mutable_set_issuer());
+}
+void put(const RemoveIssuer& from, schema::AccessChange& to) {
+    static_assert(fields_of<RemoveIssuer> == 1);
+    to.set_remove_issuer(from.name);
+}
+void put(const SignIn& from, schema::AccessChange& to) {
+    static_assert(fields_of<SignIn> == 6);
+    auto& change = *to.mutable_sign_in();
+    change.set_id(from.id);
+    change.set_digest(from.digest);
+    change.set_identity(from.identity);
+    put_into(from.origin, *change.mutable_origin());
+    change.set_issuer_revision(from.issuer_revision);
+    change.set_may_be_operator(from.may_be_operator);
+}
+void put(const RotateToken& from, schema::AccessChange& to) {
+    static_assert(fields_of<RotateToken> == 3);
+    auto& change = *to.mutable_rotate_token();
+    change.set_id(from.id);
+    change.set_digest(from.digest);
+    change.set_grace_ms(from.grace);
+}
+
+std::string take_digest(std::string* from, Check& check) {
+    check.that(from->size() == token_digest_bytes);
+    return std::move(*from);
+}
 
 std::string take_access_name(std::string* from, Check& check) {
     check.that(!from->empty());
@@ -98,42 +168,110 @@ std::vector<std::string> take_listed(google::protobuf::RepeatedPtrField<std::str
 }
 
 Rule take(schema::Rule& from, Check& check) {
-    static_assert(fields_of<Rule> == 3);
+    static_assert(fields_of<Rule> == 4);
     const auto realm = check.alternative<Realm::members>(static_cast<int>(from.realm()));
     check.that((from.verbs() & verbs_of(realm)) == from.verbs());
-    return {realm, check.text(from.mutable_name(), name_bytes_max),
-            static_cast<Verbs>(from.verbs())};
+    return {realm, check.text(from.mutable_name(), key_name_bytes_max),
+            static_cast<Verbs>(from.verbs()), from.is_template()};
+}
+
+template <class M>
+Allowance take_allowance(const M& from) {
+    static_assert(fields_of<Allowance> == 11);
+    return {.sessions = from.sessions(),
+            .idempotency_keys = from.idempotency_keys(),
+            .waits = from.waits(),
+            .streams = from.streams(),
+            .rate = from.rate(),
+            .locks = from.locks(),
+            .lock_bytes = from.lock_bytes(),
+            .lock_delays = from.lock_delays(),
+            .clients = from.clients(),
+            .tokens = from.tokens(),
+            .registrations = from.registrations()};
 }
 
 Policy take(schema::Policy& from, Check& check) {
-    static_assert(fields_of<Policy> == 4);
+    static_assert(fields_of<Policy> == 5);
     Policy policy{.name = take_access_name(from.mutable_name(), check),
                   .is_operator = from.is_operator(),
                   .revision = from.revision()};
     check.that(static_cast<std::size_t>(from.rules_size()) <= rules_per_policy_max);
     for (auto& rule : *from.mutable_rules()) policy.rules.push_back(take(check.known(rule), check));
+    if (from.has_allowance()) {
+        policy.allowance = take_allowance(check.known(from.allowance()));
+        check.that(policy.allowance != Allowance{});
+    }
     return policy;
 }
 
 Identity take(schema::Identity& from, Check& check) {
     static_assert(fields_of<Identity> == 6);
-    static_assert(fields_of<Allowance> == 5);
     return {.name = take_access_name(from.mutable_name(), check),
             .policies = take_listed(*from.mutable_policies(), access_name_bytes_max, check),
             .certificates = take_listed(*from.mutable_certificates(), label_bytes_max, check),
-            .allowance = {from.sessions(), from.idempotency_keys(), from.waits(), from.streams(),
-                          from.rate()},
+            .allowance = take_allowance(from),
             .id = from.id(),
             .revision = from.revision()};
+}
+
+ClaimRule take(schema::Issuer::ClaimRule& from, Check& check) {
+    static_assert(fields_of<ClaimRule> == 2 && fields_of<ClaimPattern> == 2);
+    ClaimRule rule{.identity = check.text(from.mutable_identity(), issuer_text_bytes_max)};
+    check.that(std::cmp_less_equal(from.claims_size(), claims_per_rule_max));
+    for (auto& claim : *from.mutable_claims()) {
+        rule.claims.push_back(
+            {check.text(check.known(claim).mutable_claim(), issuer_text_bytes_max),
+             check.text(claim.mutable_pattern(), issuer_text_bytes_max)});
+    }
+    return rule;
+}
+
+Issuer take(schema::Issuer& from, Check& check) {
+    static_assert(fields_of<Issuer> == 7);
+    Issuer issuer{.name = take_access_name(from.mutable_name(), check),
+                  .issuer = check.text(from.mutable_issuer(), issuer_text_bytes_max),
+                  .audience = check.text(from.mutable_audience(), issuer_text_bytes_max),
+                  .keys = check.text(from.mutable_keys(), issuer_keys_bytes_max),
+                  .token_ttl = check.duration(from.token_ttl_ms()),
+                  .revision = from.revision()};
+    check.that(issuer.token_ttl <= sign_in_ttl_ms_max);
+    check.that(std::cmp_less_equal(from.rules_size(), rules_per_issuer_max));
+    for (auto& rule : *from.mutable_rules()) issuer.rules.push_back(take(check.known(rule), check));
+    return issuer;
+}
+
+SignInOrigin take(schema::SignInOrigin& from, Check& check) {
+    static_assert(fields_of<SignInOrigin> == 3);
+    return {.issuer = take_access_name(from.mutable_issuer(), check),
+            .subject = check.text(from.mutable_subject(), subject_bytes_max),
+            .jwt_digest = take_digest(from.mutable_jwt_digest(), check)};
+}
+
+SignIn take(schema::SignIn& from, Check& check) {
+    static_assert(fields_of<SignIn> == 6);
+    return {.id = from.id(),
+            .digest = take_digest(from.mutable_digest(), check),
+            .identity = take_access_name(from.mutable_identity(), check),
+            .origin = take(check.known(*from.mutable_origin()), check),
+            .issuer_revision = from.issuer_revision(),
+            .may_be_operator = from.may_be_operator()};
+}
+
+RotateToken take(schema::RotateToken& from, Check& check) {
+    static_assert(fields_of<RotateToken> == 3);
+    check.that(from.grace_ms() <= rotation_grace_ms_max);
+    return {.id = from.id(),
+            .digest = take_digest(from.mutable_digest(), check),
+            .grace = check.duration(from.grace_ms())};
 }
 
 // Decodes the fields that AccessToken and AddToken have in common.
 template <class T, class M>
 T take_token(M& from, Check& check) {
-    check.that(from.digest().size() == token_digest_bytes);
     check.that(from.identity().empty() != from.invites().empty());
     return {.id = from.id(),
-            .digest = std::move(*from.mutable_digest()),
+            .digest = take_digest(from.mutable_digest(), check),
             .identity = check.text(from.mutable_identity(), access_name_bytes_max),
             .invites = check.text(from.mutable_invites(), member_name_bytes_max),
             .note = check.text(from.mutable_note(), label_bytes_max)};
@@ -148,12 +286,14 @@ AddToken take(schema::AddToken& from, Check& check) {
 }
 
 AccessToken take(schema::AccessToken& from, Check& check) {
-    static_assert(fields_of<AccessToken> == 9);
+    static_assert(fields_of<AccessToken> == 11);
     auto token = take_token<AccessToken>(from, check);
     token.created_at = from.created_at();
     token.expires_at = check.duration(from.expires_at());
     token.used_at = from.used_at();
     token.incarnation = from.incarnation();
+    if (from.has_origin()) token.origin = take(check.known(*from.mutable_origin()), check);
+    token.replaces = from.replaces();
     return token;
 }
 
@@ -202,6 +342,8 @@ AccessChange take_access(schema::AccessChange& from, Check& check) {
     static_assert(fields_of<SetIdentity> == 1);
     static_assert(fields_of<RemoveIdentity> == 1);
     static_assert(fields_of<RemoveToken> == 1);
+    static_assert(fields_of<SetIssuer> == 1);
+    static_assert(fields_of<RemoveIssuer> == 1);
     switch (from.change_case()) {
         case schema::AccessChange::kEnable:
             return take(check.known(*from.mutable_enable()), check);
@@ -217,6 +359,14 @@ AccessChange take_access(schema::AccessChange& from, Check& check) {
             return take(check.known(*from.mutable_add_token()), check);
         case schema::AccessChange::kRemoveToken:
             return RemoveToken{from.remove_token()};
+        case schema::AccessChange::kSetIssuer:
+            return SetIssuer{take(check.known(*from.mutable_set_issuer()), check)};
+        case schema::AccessChange::kRemoveIssuer:
+            return RemoveIssuer{take_access_name(from.mutable_remove_issuer(), check)};
+        case schema::AccessChange::kSignIn:
+            return take(check.known(*from.mutable_sign_in()), check);
+        case schema::AccessChange::kRotateToken:
+            return take(check.known(*from.mutable_rotate_token()), check);
         case schema::AccessChange::CHANGE_NOT_SET:
             break;
     }
@@ -237,7 +387,7 @@ void put_access(const Identity& from, schema::AccessRow& to) {
 }
 
 void put_access(const AccessToken& from, schema::AccessRow& to) {
-    static_assert(fields_of<AccessToken> == 9);
+    static_assert(fields_of<AccessToken> == 11);
     auto& token = *to.mutable_token();
     token.set_id(from.id);
     token.set_digest(from.digest);
@@ -248,7 +398,11 @@ void put_access(const AccessToken& from, schema::AccessRow& to) {
     token.set_expires_at(from.expires_at);
     token.set_used_at(from.used_at);
     token.set_incarnation(from.incarnation);
+    if (from.origin) put_into(*from.origin, *token.mutable_origin());
+    token.set_replaces(from.replaces);
 }
+
+void put_access(const Issuer& from, schema::AccessRow& to) { put_into(from, *to.mutable_issuer()); }
 
 RowValue take_access(schema::AccessRow& from, Check& check) {
     static_assert(fields_of<AccessSwitch> == 2);
@@ -266,6 +420,8 @@ RowValue take_access(schema::AccessRow& from, Check& check) {
             return taken(from.mutable_identity());
         case schema::AccessRow::kToken:
             return taken(from.mutable_token());
+        case schema::AccessRow::kIssuer:
+            return taken(from.mutable_issuer());
         case schema::AccessRow::ROW_NOT_SET:
             break;
     }

@@ -30,6 +30,7 @@ void put_access(const statemachine::AccessSwitch& from, schema::AccessRow& to);
 void put_access(const statemachine::Policy& from, schema::AccessRow& to);
 void put_access(const statemachine::Identity& from, schema::AccessRow& to);
 void put_access(const statemachine::AccessToken& from, schema::AccessRow& to);
+void put_access(const statemachine::Issuer& from, schema::AccessRow& to);
 statemachine::RowValue take_access(schema::AccessRow& from, Check& check);
 
 }  // namespace gavel::proto

@@ -15,10 +15,11 @@ void put_consul(const KeyMarks& from, schema::KeyMarks& to) {
 }
 
 void put_consul(const KeyDelay& from, schema::KeyDelay& to) {
-    static_assert(fields_of<KeyDelay> == 3);
+    static_assert(fields_of<KeyDelay> == 4);
     to.set_key(from.key);
     to.set_begun(from.begun);
     to.set_delay(from.delay);
+    to.set_owner(from.owner);
 }
 
 void put_consul(const ConsulTerms& from, schema::ConsulTerms& to) {
@@ -64,9 +65,9 @@ KeyMarks take_consul(schema::KeyMarks& from, Check& check) {
 }
 
 KeyDelay take_consul(schema::KeyDelay& from, Check& check) {
-    static_assert(fields_of<KeyDelay> == 3);
-    return {check.text(from.mutable_key(), name_bytes_max), from.begun(),
-            check.duration(from.delay())};
+    static_assert(fields_of<KeyDelay> == 4);
+    return {check.text(from.mutable_key(), key_name_bytes_max), from.begun(),
+            check.duration(from.delay()), from.owner()};
 }
 
 ConsulTerms take_consul(schema::ConsulTerms& from, Check& check) {
@@ -87,7 +88,7 @@ ConsulTransact take_consul(schema::ConsulTransact& from, Check& check) {
         const auto verb = static_cast<int>(check.known(listed).verb());
         command.operations.push_back(
             {.verb = check.alternative<ConsulOperation::Verb::unknown>(verb),
-             .key = check.text(listed.mutable_key(), name_bytes_max),
+             .key = check.text(listed.mutable_key(), key_name_bytes_max),
              .value = check.bytes(listed.mutable_value(), value_bytes_max),
              .content_type = check.text(listed.mutable_content_type(), label_bytes_max),
              .flags = listed.flags(),

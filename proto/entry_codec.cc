@@ -462,7 +462,7 @@ std::optional<Guard> take_guard(M& from, Check& check) {
 
 PutKey take(schema::PutKey& from, Check& check) {
     static_assert(fields_of<PutKey> == 9);
-    return {.key = check.text(from.mutable_key(), name_bytes_max),
+    return {.key = check.text(from.mutable_key(), key_name_bytes_max),
             .value = check.bytes(from.mutable_value(), value_bytes_max),
             .content_type = check.text(from.mutable_content_type(), label_bytes_max),
             .author = check.text(from.mutable_author(), label_bytes_max),
@@ -475,7 +475,7 @@ PutKey take(schema::PutKey& from, Check& check) {
 
 DeleteKey take(schema::DeleteKey& from, Check& check) {
     static_assert(fields_of<DeleteKey> == 5);
-    return {.key = check.text(from.mutable_key(), name_bytes_max),
+    return {.key = check.text(from.mutable_key(), key_name_bytes_max),
             .author = check.text(from.mutable_author(), label_bytes_max),
             .precondition = take_precondition(from, check),
             .guard = take_guard(from, check),
@@ -484,7 +484,7 @@ DeleteKey take(schema::DeleteKey& from, Check& check) {
 
 DeletePrefix take(schema::DeletePrefix& from, Check& check) {
     static_assert(fields_of<DeletePrefix> == 4);
-    return {.key = check.text(from.mutable_key(), name_bytes_max),
+    return {.key = check.text(from.mutable_key(), key_name_bytes_max),
             .author = check.text(from.mutable_author(), label_bytes_max),
             .guard = take_guard(from, check),
             .reason = check.text(from.mutable_reason(), label_bytes_max)};
@@ -492,16 +492,19 @@ DeletePrefix take(schema::DeletePrefix& from, Check& check) {
 
 Compare take(schema::Compare& from, Check& check) {
     static_assert(fields_of<Compare> == 5);
-    return {.kind = check.alternative<Compare::Kind::token>(from.kind()),
-            .name = check.text(from.mutable_name(), name_bytes_max),
-            .number = from.number(),
-            .value = check.bytes(from.mutable_value(), value_bytes_max),
-            .session = from.session()};
+    const auto kind = check.alternative<Compare::Kind::token>(from.kind());
+    const bool names_a_lock = kind == Compare::Kind::token;
+    return {
+        .kind = kind,
+        .name = check.text(from.mutable_name(), names_a_lock ? name_bytes_max : key_name_bytes_max),
+        .number = from.number(),
+        .value = check.bytes(from.mutable_value(), value_bytes_max),
+        .session = from.session()};
 }
 
 PutOperation take(schema::Operation::Put& from, Check& check) {
     static_assert(fields_of<PutOperation> == 5);
-    return {.key = check.text(from.mutable_key(), name_bytes_max),
+    return {.key = check.text(from.mutable_key(), key_name_bytes_max),
             .value = check.bytes(from.mutable_value(), value_bytes_max),
             .content_type = check.text(from.mutable_content_type(), label_bytes_max),
             .session = from.session(),
@@ -510,12 +513,13 @@ PutOperation take(schema::Operation::Put& from, Check& check) {
 
 DeleteOperation take(schema::Operation::Delete& from, Check& check) {
     static_assert(fields_of<DeleteOperation> == 2);
-    return {.key = check.text(from.mutable_key(), name_bytes_max), .recursive = from.recursive()};
+    return {.key = check.text(from.mutable_key(), key_name_bytes_max),
+            .recursive = from.recursive()};
 }
 
 GetOperation take(schema::Operation::Get& from, Check& check) {
     static_assert(fields_of<GetOperation> == 1);
-    return {.key = check.text(from.mutable_key(), name_bytes_max)};
+    return {.key = check.text(from.mutable_key(), key_name_bytes_max)};
 }
 
 Operation take(schema::Operation& from, Check& check) {
@@ -615,7 +619,7 @@ ChangeMembers take(schema::ChangeMembers& from, Check& check) {
 
 SetSchema take(schema::SetSchema& from, Check& check) {
     static_assert(fields_of<SetSchema> == 4);
-    return {.prefix = check.text(from.mutable_prefix(), name_bytes_max),
+    return {.prefix = check.text(from.mutable_prefix(), key_name_bytes_max),
             .text = check.text(from.mutable_text(), schema_bytes_max),
             .author = check.text(from.mutable_author(), label_bytes_max),
             .only_replaces = from.only_replaces()};
@@ -623,7 +627,7 @@ SetSchema take(schema::SetSchema& from, Check& check) {
 
 SetQuota take(schema::SetQuota& from, Check& check) {
     static_assert(fields_of<SetQuota> == 3);
-    return {.prefix = check.text(from.mutable_prefix(), name_bytes_max),
+    return {.prefix = check.text(from.mutable_prefix(), key_name_bytes_max),
             .bounds = take_bounds(from),
             .only_replaces = from.only_replaces()};
 }
@@ -642,7 +646,7 @@ PinMembers take(schema::PinMembers& from, Check& check) {
 
 RollBack take(schema::RollBack& from, Check& check) {
     static_assert(fields_of<RollBack> == 8);
-    return {.target = check.text(from.mutable_target(), name_bytes_max),
+    return {.target = check.text(from.mutable_target(), key_name_bytes_max),
             .is_prefix = from.is_prefix(),
             .to = from.to(),
             .author = check.text(from.mutable_author(), label_bytes_max),
@@ -680,7 +684,7 @@ NoteTokenUses take(schema::NoteTokenUses& from, Check& check) {
 
 ErasePast take(schema::ErasePast& from, Check& check) {
     static_assert(fields_of<ErasePast> == 1);
-    return {.key = check.text(from.mutable_key(), name_bytes_max)};
+    return {.key = check.text(from.mutable_key(), key_name_bytes_max)};
 }
 
 Command take_command(schema::Entry& from, Check& check) {

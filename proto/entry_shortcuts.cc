@@ -106,7 +106,7 @@ DurationMs read_duration_field(FieldsInOrder& fields, int field) {
 
 void read_command(FieldsInOrder& fields, PutKey& into) {
     using Schema = schema::PutKey;
-    into.key = fields.text(Schema::kKeyFieldNumber, name_bytes_max);
+    into.key = fields.text(Schema::kKeyFieldNumber, key_name_bytes_max);
     into.value = Bytes(fields.text(Schema::kValueFieldNumber, value_bytes_max));
     into.content_type = fields.text(Schema::kContentTypeFieldNumber, label_bytes_max);
     into.author = fields.text(Schema::kAuthorFieldNumber, label_bytes_max);

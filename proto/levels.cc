@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "base/exhaustive.h"
+#include "statemachine/keys/long_names.h"
 
 namespace gavel::proto {
 namespace {
@@ -14,6 +15,37 @@ using namespace statemachine;  // NOLINT(google-build-using-namespace)
 constexpr std::string_view levels_begin = " (levels ";
 
 // The field counts stop the build when a field is added, because it needs its level here.
+struct LevelOfAccessChange {
+    FormatLevel operator()(const SetPolicy& change) const {
+        static_assert(fields_of<Policy> == 5 && fields_of<Rule> == 4);
+        const Policy& policy = change.policy;
+        const bool is_new = policy.allowance != Allowance{} ||
+                            std::ranges::any_of(policy.rules, &Rule::is_template);
+        return is_new ? tenant_level : access_level;
+    }
+    FormatLevel operator()(const SetIdentity& change) const {
+        static_assert(fields_of<Identity> == 6 && fields_of<Allowance> == 11);
+        const Allowance& all = change.identity.allowance;
+        const Allowance older{all.sessions, all.idempotency_keys, all.waits, all.streams, all.rate};
+        return all != older ? tenant_level : access_level;
+    }
+    template <OneOf<SetIssuer, RemoveIssuer, SignIn, RotateToken> Level8Change>
+    FormatLevel operator()(const Level8Change&) const {
+        static_assert(fields_of<Issuer> + fields_of<RemoveIssuer> + fields_of<SignIn> +
+                          fields_of<RotateToken> ==
+                      17);
+        return tenant_level;
+    }
+    template <OneOf<EnableAccess, RemovePolicy, RemoveIdentity, AddToken, RemoveToken> Level3Change>
+    FormatLevel operator()(const Level3Change&) const {
+        static_assert(fields_of<EnableAccess> + fields_of<RemovePolicy> +
+                          fields_of<RemoveIdentity> + fields_of<AddToken> +
+                          fields_of<RemoveToken> ==
+                      11);
+        return access_level;
+    }
+};
+
 struct LevelOfCommand {
     FormatLevel operator()(const RaiseLevel& command) const {
         static_assert(fields_of<RaiseLevel> == 2);
@@ -75,11 +107,13 @@ struct LevelOfCommand {
         return 2;
     }
 
-    template <OneOf<ChangeAccess, NoteTokenUses, ErasePast> AccessCommand>
+    FormatLevel operator()(const ChangeAccess& command) const {
+        static_assert(fields_of<ChangeAccess> == 3);
+        return std::visit(LevelOfAccessChange{}, command.change);
+    }
+    template <OneOf<NoteTokenUses, ErasePast> AccessCommand>
     FormatLevel operator()(const AccessCommand&) const {
-        static_assert(fields_of<ChangeAccess> + fields_of<NoteTokenUses> + fields_of<ErasePast> ==
-                      5);
-        static_assert(std::variant_size_v<AccessChange> == 7);
+        static_assert(fields_of<NoteTokenUses> + fields_of<ErasePast> == 2);
         return access_level;
     }
 
@@ -129,6 +163,7 @@ FormatLevel level_of(const Entry& entry) {
     const bool storage_is_low = entry.idempotency && entry.idempotency->storage_is_low;
     return std::max({entry.caller != Caller{} ? access_level : reading_level,
                      storage_is_low ? sequence_level : first_level,
+                     has_long_key_name(entry.command) ? long_names_level : first_level,
                      std::visit(LevelOfCommand{}, entry.command)});
 }
 

@@ -270,7 +270,7 @@ Denied take_one(schema::Denied& from, Check& check) {
             .realm = check.alternative<Realm::members>(static_cast<int>(from.realm())),
             .verbs = static_cast<Verbs>(from.verbs()),
             // A recursive delete needs the prefix of the longest name, with its slash.
-            .name = check.text(from.mutable_name(), name_bytes_max + 1),
+            .name = check.text(from.mutable_name(), key_name_bytes_max + 1),
             .is_prefix = from.is_prefix()};
 }
 
@@ -282,7 +282,7 @@ AccessChanged take_one(schema::AccessChanged& from, Check&) {
 AccessRefused take_one(schema::AccessRefused& from, Check& check) {
     static_assert(fields_of<AccessRefused> == 2);
     return {
-        check.alternative<AccessRefused::Reason::last_operator>(static_cast<int>(from.reason())),
+        check.alternative<AccessRefused::Reason::not_rotatable>(static_cast<int>(from.reason())),
         check.text(from.mutable_name(), access_name_bytes_max)};
 }
 
@@ -370,7 +370,7 @@ PreconditionFailed take_one(schema::PreconditionFailed& from, Check&) {
 
 LimitReached take_one(schema::LimitReached& from, Check& check) {
     static_assert(fields_of<LimitReached> == 1);
-    return {.what = check.alternative<LimitReached::What::own_waits>(from.what())};
+    return {.what = check.alternative<LimitReached::What::issuers>(from.what())};
 }
 
 IdempotencyKeyReused take_one(schema::IdempotencyKeyReused&, Check&) {
@@ -454,7 +454,7 @@ RolledBack take_one(schema::RolledBack& from, Check&) {
 RollBackRefused take_one(schema::RollBackRefused& from, Check& check) {
     static_assert(fields_of<RollBackRefused> == 3);
     return {.reason = check.alternative<RollBackRefused::Reason::changed>(from.reason()),
-            .key = check.text(from.mutable_key(), name_bytes_max),
+            .key = check.text(from.mutable_key(), key_name_bytes_max),
             .oldest = from.oldest()};
 }
 
@@ -472,7 +472,7 @@ SessionEnding take_one(schema::SessionEnding& from, Check&) {
 QuotaExceeded take_one(schema::QuotaExceeded& from, Check& check) {
     static_assert(fields_of<QuotaExceeded> == 5);
     return {.what = check.alternative<QuotaExceeded::What::sessions>(from.what()),
-            .prefix = check.text(from.mutable_prefix(), name_bytes_max),
+            .prefix = check.text(from.mutable_prefix(), key_name_bytes_max),
             .limit = from.limit(),
             .used = from.used(),
             .more = from.more()};

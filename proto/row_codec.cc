@@ -50,13 +50,14 @@ void put_into(const Holder& from, schema::Holder& to) {
 }
 
 void put_into(const Lock& from, schema::Lock& to) {
-    static_assert(fields_of<Lock> == 6);
+    static_assert(fields_of<Lock> == 7);
     static_assert(fields_of<LastRelease> == 9);
     to.set_name(from.name);
     to.set_delay_ms(from.delay);
     to.set_delayed_at(from.delayed_at);
     to.set_delayed_since(from.delayed_since);
     to.set_delay_ends(from.delay_ends);
+    to.set_delay_owner(from.delay_owner);
     if (from.last_release) {
         auto& release = *to.mutable_last_release();
         release.set_session(from.last_release->session);
@@ -314,12 +315,13 @@ LastRelease take(schema::LastRelease& from, Check& check) {
 }
 
 Lock take(schema::Lock& from, Check& check) {
-    static_assert(fields_of<Lock> == 6);
+    static_assert(fields_of<Lock> == 7);
     Lock lock{.name = check.text(from.mutable_name(), name_bytes_max)};
     lock.delay = check.duration(from.delay_ms());
     lock.delayed_at = from.delayed_at();
     lock.delayed_since = from.delayed_since();
     lock.delay_ends = check.duration(from.delay_ends());
+    lock.delay_owner = from.delay_owner();
     if (from.has_last_release()) {
         lock.last_release = take(check.known(*from.mutable_last_release()), check);
     }
@@ -347,7 +349,7 @@ Waiter take(schema::Waiter& from, Check& check) {
 
 KeyValue take(schema::KeyValue& from, Check& check) {
     static_assert(fields_of<KeyValue> == 14);
-    return {.key = check.text(from.mutable_key(), name_bytes_max),
+    return {.key = check.text(from.mutable_key(), key_name_bytes_max),
             .value = check.bytes(from.mutable_value(), value_bytes_max),
             .content_type = check.common(from.content_type(), label_bytes_max),
             .author = check.common(from.author(), label_bytes_max),
@@ -366,7 +368,7 @@ KeyValue take(schema::KeyValue& from, Check& check) {
 
 KeyDeletion take(schema::KeyDeletion& from, Check& check) {
     static_assert(fields_of<KeyDeletion> == 7);
-    return {.key = check.text(from.mutable_key(), name_bytes_max),
+    return {.key = check.text(from.mutable_key(), key_name_bytes_max),
             .revision = from.revision(),
             .version = from.version(),
             .at = from.at(),
@@ -391,7 +393,7 @@ PastVersion take(schema::PastVersion& from, Check& check) {
 
 KeyDeletedEvent take(schema::KeyDeletedEvent& from, Check& check) {
     static_assert(fields_of<KeyDeletedEvent> == 2);
-    return {.key = check.text(from.mutable_key(), name_bytes_max), .version = from.version()};
+    return {.key = check.text(from.mutable_key(), key_name_bytes_max), .version = from.version()};
 }
 
 LockEvent take(schema::LockEvent& from, Check& check) {
@@ -515,7 +517,7 @@ WriteRecord take(schema::WriteRecord& from, Check& check) {
 Schema take(schema::Schema& from, Check& check) {
     static_assert(fields_of<Schema> == 5);
     check.that(!from.text().empty());
-    return {.prefix = check.text(from.mutable_prefix(), name_bytes_max),
+    return {.prefix = check.text(from.mutable_prefix(), key_name_bytes_max),
             .text = check.text(from.mutable_text(), schema_bytes_max),
             .author = check.text(from.mutable_author(), label_bytes_max),
             .revision = from.revision(),
@@ -526,13 +528,13 @@ Quota take(schema::Quota& from, Check& check) {
     static_assert(fields_of<Quota> == 2);
     const QuotaBounds bounds = take_bounds(from);
     check.that(bounds.any());
-    return {.prefix = check.text(from.mutable_prefix(), name_bytes_max), .bounds = bounds};
+    return {.prefix = check.text(from.mutable_prefix(), key_name_bytes_max), .bounds = bounds};
 }
 
 HistoryGap take(schema::HistoryGap& from, Check& check) {
     static_assert(fields_of<HistoryGap> == 3);
     return {.kind = check.alternative<HistoryGap::Kind::key_history>(from.kind()),
-            .pattern = check.text(from.mutable_pattern(), name_bytes_max + 2),
+            .pattern = check.text(from.mutable_pattern(), key_name_bytes_max + 2),
             .through = from.through()};
 }
 
@@ -627,7 +629,7 @@ std::string encode_present(const Ptr<KeyDelay>& value) {
     return serialized(*message);
 }
 
-template <OneOf<AccessSwitch, Policy, Identity, AccessToken> OfAccess>
+template <OneOf<AccessSwitch, Policy, Identity, AccessToken, Issuer> OfAccess>
 std::string encode_present(const Ptr<OfAccess>& value) {
     Scratch<schema::AccessRow> message;
     put_access(*value, *message);

@@ -96,7 +96,7 @@ std::optional<statemachine::KeyView> view_key_row(std::string_view bytes) {
     FieldsInOrder fields(bytes);
     std::optional<statemachine::KeyView> view(std::in_place);
     statemachine::KeyView& key = *view;
-    key.key = fields.text(Schema::kKeyFieldNumber, statemachine::name_bytes_max);
+    key.key = fields.text(Schema::kKeyFieldNumber, statemachine::key_name_bytes_max);
     key.value = fields.text(Schema::kValueFieldNumber, statemachine::value_bytes_max);
     key.content_type = fields.text(Schema::kContentTypeFieldNumber, label_bytes_max);
     key.author = fields.text(Schema::kAuthorFieldNumber, label_bytes_max);

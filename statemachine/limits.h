@@ -81,7 +81,7 @@ inline constexpr std::size_t metadata_bytes_max = 4'096;
 inline constexpr std::size_t schema_bytes_max = 64 << 10;
 inline constexpr std::size_t value_bytes_max = 1 << 20;
 inline constexpr std::size_t idempotency_key_bytes_max = 255;
-inline constexpr std::size_t row_key_bytes_max = 411;     // statemachine/state.h, RowKey.
+inline constexpr std::size_t row_key_bytes_max = key_name_bytes_max + 11;  // state.h, RowKey.
 inline constexpr std::size_t member_name_bytes_max = 63;  // Those that are decoded: a label.
 // HOST:PORT, of a member. The longest hosts do not go with every port.
 inline constexpr std::size_t address_bytes_max = 256;

@@ -1,6 +1,7 @@
 #include "statemachine/keys/packed_key.h"
 
 #include <algorithm>
+#include <limits>
 #include <new>
 #include <string>
 #include <utility>
@@ -43,13 +44,14 @@ void PackedKey::Deleter::operator()(PackedKey* key) const noexcept {
 }
 
 PackedKey::Owned PackedKey::create(std::string_view name) {
-    static_assert(name_bytes_max <= 2 * long_name);
-    invariant(name.size() <= name_bytes_max, "the name of a key is short");
+    static_assert(key_name_bytes_max <= std::numeric_limits<std::uint16_t>::max());
+    invariant(name.size() <= key_name_bytes_max, "the name of a key is within the limit");
+    const auto size = static_cast<std::uint16_t>(name.size());
     const bool is_long = name.size() >= long_name;
-    const std::size_t name_at = sizeof(PackedKey) + (is_long ? 2 : 1);
+    const std::size_t name_at = sizeof(PackedKey) + 1 + (is_long ? sizeof size : 0);
     auto* memory = static_cast<char*>(::operator new(name_at + name.size()));
     memory[sizeof(PackedKey)] = static_cast<char>(std::min(name.size(), long_name));
-    if (is_long) memory[name_at - 1] = static_cast<char>(name.size() - long_name);
+    if (is_long) std::memcpy(memory + name_at - sizeof size, &size, sizeof size);
     name.copy(memory + name_at, name.size());
     return Owned(new (memory) PackedKey);
 }

@@ -5,6 +5,7 @@
 #include <boost/smart_ptr/intrusive_ref_counter.hpp>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <memory>
 #include <string_view>
 
@@ -56,7 +57,9 @@ public:
         const char* tail = reinterpret_cast<const char*>(this + 1);  // NOLINT
         const std::size_t size = static_cast<unsigned char>(tail[0]);
         if (size < long_name) return {tail + 1, size};
-        return {tail + 2, size + static_cast<unsigned char>(tail[1])};
+        std::uint16_t long_size = 0;
+        std::memcpy(&long_size, tail + 1, sizeof long_size);
+        return {tail + 1 + sizeof long_size, long_size};
     }
     std::uint64_t bytes() const { return name().size() + value_.size(); }
     Revision modified() const { return modified_; }
@@ -67,8 +70,8 @@ public:
     [[gnu::always_inline]] void prefetch_value() const { value_.prefetch(); }
 
 private:
-    // The name's size and its bytes follow the object in memory. A size of at least this value is
-    // stored as the sum of two bytes.
+    // The name's size and its bytes follow the object in memory. The size takes one byte. If that
+    // byte has this value, the size is in the next two bytes.
     static constexpr std::size_t long_name = 255;
 
     PackedKey() = default;

@@ -73,12 +73,13 @@ struct Fields {
     }
 
     void add(const Lock& lock) {
-        static_assert(fields_of<Lock> == 6);
+        static_assert(fields_of<Lock> == 7);
         digest.text(lock.name);
         add(lock.last_release);
         digest.number(unsigned_of(lock.delay)).number(lock.delayed_at);
         digest.number(unsigned_of(lock.delayed_since));
         add_if_set(digest, 7, unsigned_of(lock.delay_ends));
+        add_if_set(digest, 8, lock.delay_owner);
     }
 
     void add(const Waiter& waiter) {
@@ -121,8 +122,9 @@ struct Fields {
     }
 
     void add(const KeyDelay& delay) {
-        static_assert(fields_of<KeyDelay> == 3);
+        static_assert(fields_of<KeyDelay> == 4);
         digest.text(delay.key).number(delay.begun).number(unsigned_of(delay.delay));
+        add_if_set(digest, 4, delay.owner);
     }
 
     void add(const HistoryGap& gap) {
@@ -228,35 +230,65 @@ struct Fields {
         digest.number(switched.enabled).number(switched.narrowed);
     }
 
+    void add(const Allowance& most) {
+        static_assert(fields_of<Allowance> == 11);
+        digest.number(most.sessions).number(most.idempotency_keys).number(most.waits);
+        digest.number(most.streams).number(most.rate);
+        add_if_set(digest, 11, most.locks);
+        add_if_set(digest, 12, most.lock_bytes);
+        add_if_set(digest, 13, most.lock_delays);
+        add_if_set(digest, 14, most.clients);
+        add_if_set(digest, 15, most.tokens);
+        add_if_set(digest, 16, most.registrations);
+    }
+
     void add(const Policy& policy) {
-        static_assert(fields_of<Policy> == 4);
-        static_assert(fields_of<Rule> == 3);
+        static_assert(fields_of<Policy> == 5);
+        static_assert(fields_of<Rule> == 4);
         digest.text(policy.name).number(policy.rules.size());
         for (const Rule& rule : policy.rules) {
             digest.number(ordinal(rule.realm)).text(rule.name).number(rule.verbs);
+            add_if_set(digest, 4, rule.is_template ? 1 : 0);
         }
         digest.number(policy.is_operator ? 1 : 0).number(policy.revision);
+        if (policy.allowance != Allowance{}) add(policy.allowance);
     }
 
     void add(const Identity& identity) {
         static_assert(fields_of<Identity> == 6);
-        static_assert(fields_of<Allowance> == 5);
         digest.text(identity.name);
         for (const auto* names : {&identity.policies, &identity.certificates}) {
             digest.number(names->size());
             for (const auto& name : *names) digest.text(name);
         }
-        const Allowance& most = identity.allowance;
-        digest.number(most.sessions).number(most.idempotency_keys).number(most.waits);
-        digest.number(most.streams).number(most.rate).number(identity.id).number(identity.revision);
+        add(identity.allowance);
+        digest.number(identity.id).number(identity.revision);
+    }
+
+    void add(const Issuer& issuer) {
+        static_assert(fields_of<Issuer> == 7);
+        static_assert(fields_of<ClaimRule> == 2 && fields_of<ClaimPattern> == 2);
+        digest.text(issuer.name).text(issuer.issuer).text(issuer.audience).text(issuer.keys);
+        digest.number(issuer.rules.size());
+        for (const ClaimRule& rule : issuer.rules) {
+            digest.number(rule.claims.size());
+            for (const auto& claim : rule.claims) digest.text(claim.claim).text(claim.pattern);
+            digest.text(rule.identity);
+        }
+        digest.number(unsigned_of(issuer.token_ttl)).number(issuer.revision);
     }
 
     void add(const AccessToken& token) {
-        static_assert(fields_of<AccessToken> == 9);
+        static_assert(fields_of<AccessToken> == 11);
         digest.number(token.id).text(token.digest).text(token.identity).text(token.invites);
         digest.text(token.note).number(unsigned_of(token.created_at));
         digest.number(unsigned_of(token.expires_at)).number(unsigned_of(token.used_at));
         digest.number(token.incarnation);
+        if (const auto& origin = token.origin) {
+            static_assert(fields_of<SignInOrigin> == 3);
+            digest.number(10).text(origin->issuer).text(origin->subject).text(origin->jwt_digest);
+        }
+        add_if_set(digest, 11, token.replaces);
     }
 
     void add(const Denied& outcome) {

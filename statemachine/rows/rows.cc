@@ -140,6 +140,8 @@ RowKey identity_row(std::string_view name) {
     return {Table::access, std::string("i").append(name)};
 }
 
+RowKey issuer_row(std::string_view name) { return {Table::access, std::string("j").append(name)}; }
+
 RowKey token_row(TokenId id) { return {Table::access, 't' + big_endian<8>(id)}; }
 
 std::uint64_t Rows::put(RowKey&& key, RowValue&& value, std::uint64_t replaced) {

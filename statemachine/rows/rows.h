@@ -28,6 +28,7 @@ RowKey schema_row(std::string_view prefix);
 RowKey switch_row();
 RowKey policy_row(std::string_view name);
 RowKey identity_row(std::string_view name);
+RowKey issuer_row(std::string_view name);
 RowKey token_row(TokenId id);
 
 // The rows that the running command changed, and the sum of the hashes of all rows there are.
