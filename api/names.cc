@@ -61,16 +61,10 @@ std::optional<Unfit> check_whole_segments(std::string_view& name) {
     return std::nullopt;
 }
 
-}  // namespace
-
-std::optional<Unfit> check_prefix(std::string_view prefix) {
-    return check_line(prefix, statemachine::name_bytes_max);
-}
-
-std::optional<Unfit> check_name(std::string_view name) {
+std::optional<Unfit> check_segmented_name(std::string_view name, std::size_t bytes_max) {
     if (name.empty()) return Unfit{"must not be empty"};
-    if (auto unfit = check_prefix(name)) return unfit;
-    // Whoever comes from etcd or ZooKeeper writes it so.
+    if (auto unfit = check_line(name, bytes_max)) return unfit;
+    // Users of etcd and ZooKeeper are used to a leading slash.
     if (name.starts_with('/'))
         return Unfit{"must not contain an empty segment; remove the leading slash"};
     if (name.ends_with('/'))
@@ -79,22 +73,49 @@ std::optional<Unfit> check_name(std::string_view name) {
     return check_segment(name);
 }
 
-Result<std::string, Unfit> decode_prefix(std::string_view encoded) {
-    auto prefix = percent_decode(encoded);
-    if (!prefix) return Unfit{"contains a '%' that is not followed by two hexadecimal digits"};
-    if (prefix->empty()) return Unfit{"must not be empty"};
-    if (auto unfit = check_prefix(*prefix)) return *std::move(unfit);
-    std::string_view rest = *prefix;
-    if (auto unfit = check_whole_segments(rest)) return *std::move(unfit);
-    return {boost::system::in_place_value, *std::move(prefix)};
+std::optional<Unfit> check_prefix_in_path(std::string_view prefix) {
+    if (prefix.empty()) return Unfit{"must not be empty"};
+    if (auto unfit = check_key_prefix(prefix)) return unfit;
+    return check_whole_segments(prefix);
 }
 
-Result<std::string, Unfit> decode_name(std::string_view encoded) {
+Result<std::string, Unfit> decode_and_check(std::string_view encoded,
+                                            std::optional<Unfit> (*check)(std::string_view)) {
     auto name = percent_decode(encoded);
     if (!name) return Unfit{"contains a '%' that is not followed by two hexadecimal digits"};
-    if (auto unfit = check_name(*name)) return *std::move(unfit);
-    // Said in full: an Unfit, too, could be made of a string.
+    if (auto unfit = check(*name)) return *std::move(unfit);
+    // The tag is needed because an Unfit can also be made from a string.
     return {boost::system::in_place_value, *std::move(name)};
+}
+
+}  // namespace
+
+std::optional<Unfit> check_key_name(std::string_view name) {
+    return check_segmented_name(name, statemachine::key_name_bytes_max);
+}
+
+std::optional<Unfit> check_lock_name(std::string_view name) {
+    return check_segmented_name(name, statemachine::name_bytes_max);
+}
+
+std::optional<Unfit> check_key_prefix(std::string_view prefix) {
+    return check_line(prefix, statemachine::key_name_bytes_max);
+}
+
+std::optional<Unfit> check_lock_prefix(std::string_view prefix) {
+    return check_line(prefix, statemachine::name_bytes_max);
+}
+
+Result<std::string, Unfit> decode_key_name(std::string_view encoded) {
+    return decode_and_check(encoded, check_key_name);
+}
+
+Result<std::string, Unfit> decode_lock_name(std::string_view encoded) {
+    return decode_and_check(encoded, check_lock_name);
+}
+
+Result<std::string, Unfit> decode_key_prefix(std::string_view encoded) {
+    return decode_and_check(encoded, check_prefix_in_path);
 }
 
 std::optional<Unfit> check_label(std::string_view label) {

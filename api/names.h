@@ -13,15 +13,21 @@ struct Unfit {
     std::string why{};
 };
 
-// A name of a lock or a key: 1 to 400 bytes of UTF-8, segments separated by '/', none of them
-// empty, "." or "..", no control characters. Gives the name decoded.
-Result<std::string, Unfit> decode_name(std::string_view encoded);
-// The same rules for a name that is not encoded (any more).
-std::optional<Unfit> check_name(std::string_view name);
-// A prefix of names: bounded, UTF-8, no control characters; it may be empty or end anywhere.
-std::optional<Unfit> check_prefix(std::string_view prefix);
-// One that is not empty and that a name may begin with, from a path.
-Result<std::string, Unfit> decode_prefix(std::string_view encoded);
+// A name is UTF-8 without control characters. It consists of segments separated by '/', none of
+// which is empty, "." or "..". A key name has at most 2,048 bytes, and a lock name at most 400.
+// Writing a key name of more than 400 bytes also needs format level 8, which the core checks.
+std::optional<Unfit> check_key_name(std::string_view name);
+std::optional<Unfit> check_lock_name(std::string_view name);
+// A prefix has the same length and characters as a name, but may be empty or end anywhere.
+std::optional<Unfit> check_key_prefix(std::string_view prefix);
+std::optional<Unfit> check_lock_prefix(std::string_view prefix);
+
+// These percent-decode a part of a path and validate it.
+Result<std::string, Unfit> decode_key_name(std::string_view encoded);
+Result<std::string, Unfit> decode_lock_name(std::string_view encoded);
+// The prefix must not be empty, and a valid name must be able to begin with it.
+Result<std::string, Unfit> decode_key_prefix(std::string_view encoded);
+
 // A text that people read, for session names and content types: UTF-8 of at most 256 bytes
 // without control characters.
 std::optional<Unfit> check_label(std::string_view label);

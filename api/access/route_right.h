@@ -7,7 +7,7 @@
 namespace gavel::api {
 
 // The right that a route requires before its handler runs. The handler may require more once it has
-// parsed the request. The default admits only operators.
+// parsed the request.
 struct RouteRight {
     enum class Mode : std::uint8_t {
         needs,  // The other fields give the right that is required on the name in the path.
@@ -19,10 +19,14 @@ struct RouteRight {
         caller,
         open  // Every client is allowed.
     };
-    Mode mode{};
-    statemachine::Permission::Kind kind{};
-    statemachine::Realm realm{};
-    statemachine::Verbs verbs{};
+    constexpr RouteRight(Mode how, statemachine::Permission::Kind extent,
+                         statemachine::Realm where = {}, statemachine::Verbs any_of = {})
+        : mode(how), kind(extent), realm(where), verbs(any_of) {}
+
+    Mode mode;
+    statemachine::Permission::Kind kind;
+    statemachine::Realm realm;
+    statemachine::Verbs verbs;
 };
 
 namespace route_rights {
@@ -33,6 +37,7 @@ using statemachine::Realm;
 namespace verb = statemachine::verb;
 
 inline constexpr RouteRight public_access{Mode::open, Extent::some};
+inline constexpr RouteRight operators_only{Mode::needs, Extent::operators};
 inline constexpr RouteRight any_caller{Mode::caller, Extent::some};
 inline constexpr RouteRight releases{Mode::releases, Extent::some};
 inline constexpr RouteRight uses_sessions{Mode::needs, Extent::sessions};

@@ -107,6 +107,13 @@ void list_tokens(const CallPtr& call);
 void create_token(const CallPtr& call);
 void revoke_token(const CallPtr& call);
 void invite_member(const CallPtr& call);
+void rotate_token(const CallPtr& call);
+// issuers.cc, sign_in.cc
+void list_issuers(const CallPtr& call);
+void get_issuer(const CallPtr& call);
+void put_issuer(const CallPtr& call);
+void delete_issuer(const CallPtr& call);
+void sign_in(const CallPtr& call);
 
 // upgrade.cc
 void upgrade(const CallPtr& call);
