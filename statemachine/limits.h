@@ -21,7 +21,7 @@ struct Limits {
     std::size_t keys = 4'000'000;
     std::uint64_t key_bytes = 1ULL << 32;    // Keys and values together.
     std::size_t keys_per_session = 1'024;    // Ephemeral ones, which end with it.
-    std::size_t deleted_at_once = 10'000;    // Keys, by one command.
+    std::size_t deleted_at_once = 10'000;    // Keys, by one command: keys/long_names.h.
     std::uint64_t got_at_once = 4ULL << 20;  // Bytes of values, by one transaction.
     // Bytes of values that one transaction looks through as JSON: of what is stored, for the blanks
     // in it make no request larger.

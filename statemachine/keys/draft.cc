@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "statemachine/keys/long_names.h"
+
 namespace gavel::statemachine {
 
 Ptr<KeyValue> Draft::find(std::string_view key) const {
@@ -33,7 +35,7 @@ Ptr<KeyValue> Draft::put(const PutOperation& operation, const KeyMarks& marks) {
 std::uint64_t Draft::remove(std::string_view key) {
     const bool exists = find(key) != nullptr;
     // One that is gone already was looked at once more.
-    if (exists || places_.contains(key)) ++visited_;
+    if (exists || places_.contains(key)) visited_ += deletion_weight(key);
     if (exists) change_of(key).after = nullptr;
     return exists ? 1 : 0;
 }
@@ -53,6 +55,15 @@ std::vector<std::string> Draft::names_with(std::string_view prefix, std::size_t 
         if (changes_[at->second].before == nullptr) names.push_back(at->first);
     }
     return names;
+}
+
+std::size_t Draft::deletable_count(const std::vector<std::string>& names) const {
+    std::size_t weight = 0;
+    for (std::size_t count = 0; count < names.size(); ++count) {
+        weight += deletion_weight(names[count]);
+        if (weight > keys_.limits().deleted_at_once) return count;
+    }
+    return names.size();
 }
 
 std::vector<KeyChange> Draft::changes() const {

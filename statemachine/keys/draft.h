@@ -28,6 +28,8 @@ public:
     // Those with the prefix that were there, up to `most`, and then those that came here. Some may
     // be gone by now.
     std::vector<std::string> names_with(std::string_view prefix, std::size_t most) const;
+    // Returns how many of the leading names one command may delete.
+    std::size_t deletable_count(const std::vector<std::string>& names) const;
 
     // More keys were looked at to be deleted than one command may; what is here is not to be made.
     bool deletes_too_many() const { return visited_ > keys_.limits().deleted_at_once; }
@@ -41,7 +43,7 @@ private:
     const Step& step_;
     std::vector<KeyChange> changes_;
     std::map<std::string, std::size_t, std::less<>> places_;  // In changes_.
-    std::uint64_t visited_{};
+    std::uint64_t visited_{};  // This is a sum of deletion_weight().
 };
 
 }  // namespace gavel::statemachine

@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "base/invariant.h"
+#include "statemachine/keys/long_names.h"
 #include "statemachine/rows/row_hash.h"
 
 namespace gavel::statemachine {
@@ -100,7 +101,9 @@ Outcome Keys::remove_prefix(Step& step, const DeletePrefix& command) {
     auto doomed = list(command.key + '/', {}, limits_.deleted_at_once + 1);
     if (auto itself = find(command.key)) doomed.insert(doomed.begin(), std::move(itself));
     if (doomed.empty()) return KeyNotFound{};
-    if (doomed.size() > limits_.deleted_at_once) return TooMuch{TooMuch::What::keys_deleted};
+    std::size_t weight = 0;
+    for (const auto& value : doomed) weight += deletion_weight(value->key);
+    if (weight > limits_.deleted_at_once) return TooMuch{TooMuch::What::keys_deleted};
     for (const auto& value : doomed) change(step, search(value->key), {value, nullptr});
     return PrefixDeleted{doomed.size()};
 }

@@ -54,4 +54,8 @@ struct HasLongKeyName {
 
 bool has_long_key_name(const Command& command) { return std::visit(HasLongKeyName{}, command); }
 
+std::size_t deletion_weight(std::string_view key) {
+    return std::max<std::size_t>(1, (key.size() + name_bytes_max - 1) / name_bytes_max);
+}
+
 }  // namespace gavel::statemachine
