@@ -3,11 +3,11 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
-#include <algorithm>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "tls/cipher_policy.h"
 #include "tls/owned.h"
 
 namespace gavel::tls {
@@ -17,19 +17,6 @@ constexpr long chain_bytes_max = 32 << 10;  // This limits the peer's certificat
 // Browsers and Java choose their certificate by the names of the accepted CAs. Too many names would
 // overflow the handshake.
 constexpr std::size_t named_authorities_max = 32;
-
-void choose_ciphers(SSL_CTX* context, Party other) {
-    // The system's openssl.cnf may require a higher level.
-    SSL_CTX_set_security_level(context,
-                               std::max(security_level, SSL_CTX_get_security_level(context)));
-    const long min_version = other == Party::member ? TLS1_3_VERSION : TLS1_2_VERSION;
-    if (SSL_CTX_get_min_proto_version(context) < min_version) {
-        checked(SSL_CTX_set_min_proto_version(context, min_version));
-    }
-    checked(SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20"));
-    checked(SSL_CTX_set_ciphersuites(
-        context, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256"));
-}
 
 // A resumed session would bypass the current CAs and revocation lists.
 void forbid_resumption(SSL_CTX* context) {
@@ -94,9 +81,10 @@ void request_certificate(SSL_CTX* context, Party other, const TrustStore& trust)
 }  // namespace
 
 Result<std::shared_ptr<SSL_CTX>, ConfigError> make_context(Party other, const KeyPair* key_pair,
-                                                           const TrustStore* trust) {
+                                                           const TrustStore* trust,
+                                                           const File& certificate_file) {
     const std::shared_ptr<SSL_CTX> context(checked(SSL_CTX_new(TLS_method())), SSL_CTX_free);
-    choose_ciphers(context.get(), other);
+    if (auto error = narrow_system_policy(context.get(), other)) return *std::move(error);
     forbid_resumption(context.get());
     choose_protocols(context.get(), other);
     // Frames and HTTP messages carry their own lengths, and most clients close without a
@@ -111,13 +99,15 @@ Result<std::shared_ptr<SSL_CTX>, ConfigError> make_context(Party other, const Ke
     if (trust != nullptr) request_certificate(context.get(), other, *trust);
     ERR_clear_error();
     if (key_pair != nullptr && !use_key_pair(context.get(), *key_pair)) {
-        return ConfigError{"is rejected by OpenSSL: " + openssl_reason(ERR_peek_error())};
+        return file_error(certificate_file,
+                          "is rejected by OpenSSL: " + openssl_reason(ERR_peek_error()));
     }
     return context;
 }
 
 std::optional<ConfigError> test_handshake(SSL_CTX* context) {
-    const auto client_context = make_context(Party::server, nullptr, nullptr);
+    const auto client_context = make_context(Party::server, nullptr, nullptr, {});
+    if (!client_context) return client_context.error();
     const auto client = owned(checked(SSL_new(client_context->get())), SSL_free);
     SSL_set_alpn_protos(client.get(), nullptr, 0);  // The peer port would reject an offer of HTTP.
     const auto server = owned(checked(SSL_new(context)), SSL_free);

@@ -20,13 +20,14 @@ public:
 };
 
 // Creates a context with the protocol versions, ciphers and certificates for new connections.
-// `key_pair` and `trust` may be null. An error completes a sentence that begins with the name of
-// the certificate file.
+// `key_pair` and `trust` may be null. An error about the key pair names `certificate_file`.
 Result<std::shared_ptr<SSL_CTX>, ConfigError> make_context(Party other, const KeyPair* key_pair,
-                                                           const TrustStore* trust);
+                                                           const TrustStore* trust,
+                                                           const File& certificate_file);
 
 // Runs a handshake in memory, as a client that trusts the CA. It fails if this system cannot sign
-// with the key, or if the chain is too long. Errors have the form of make_context().
+// with the key, or if the chain is too long. An error completes a sentence that begins with the
+// name of the certificate file.
 std::optional<ConfigError> test_handshake(SSL_CTX* context);
 
 // Returns OpenSSL's description of one of its error codes.

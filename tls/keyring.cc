@@ -142,8 +142,9 @@ Result<std::shared_ptr<const Credentials>, ConfigError> Keyring::combine(const L
         next.setup.revocations = wanted.revocations;
         next.setup.rules = wanted.rules;
     }
-    const auto context = make_context(wanted.rules.party, next.key_pair.get(), next.trust.get());
-    if (!context) return file_error(next.setup.certificate, context.error().what);
+    const auto context = make_context(wanted.rules.party, next.key_pair.get(), next.trust.get(),
+                                      next.setup.certificate);
+    if (!context) return context.error();
     next.context = *context;
     if (auto rejection = validate_ ? validate_(next) : std::nullopt) return *std::move(rejection);
     if (new_key_pair && wanted.rules.party != Party::server) {
