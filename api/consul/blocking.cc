@@ -1,6 +1,7 @@
 #include "api/consul/blocking.h"
 
 #include "api/access/authorisation.h"
+#include "api/access/request_slots.h"
 #include "api/consul/large_read_limiter.h"
 #include "api/consul/responses.h"
 #include "api/resources/resources.h"
@@ -25,11 +26,9 @@ public:
                                if (const auto self = weak.lock()) self->leave_hub();
                            }};
         if (read_params_.index != 0) {
-            resources->wait_slot = call_->services.waits.take();
-            if (!resources->wait_slot)
-                return respond(call_, {ProblemCode::overloaded,
-                                       "too many requests are waiting on this member; retry later "
-                                       "or use another member"});
+            auto slot = take_slot(*call_);
+            if (!slot) return respond(call_, slot.error());
+            resources->wait_slot = *std::move(slot);
             resources->deadline = after(read_params_.wait, &BlockingRead::on_timeout);
         }
         run_query({.is_stale = read_params_.is_stale, .is_last = read_params_.index == 0});
@@ -52,7 +51,7 @@ private:
     // The call owns these until it responds or disconnects, because the read itself may be
     // destroyed on the core thread.
     struct CallResources {
-        std::shared_ptr<void> wait_slot{};
+        RequestSlot wait_slot{};
         Timer deadline{};
         LargeReadLimiter::Permit permit{};
         Timer retry{};
@@ -135,21 +134,14 @@ private:
         Indexes indexes = query_.indexes(state);
         if (query_.is_list) {
             const auto rights = rights_in(state, call_->auth);
+            // Session IDs derive from revisions, so such a caller must not learn one.
             if (state.access()->is_on() && has_no_access(rights.get()))
-                return observe_without_access(state, attempt);
+                return {.index = no_access_index, .responder = query_.read_result(state)};
             indexes = {std::max(indexes.reported, rights->revision()),
                        std::max(indexes.changed, rights->revision())};
         }
         if (!attempt.is_last && indexes.changed <= read_params_.index) return {};
         return {.index = indexes.reported, .responder = query_.read_result(state)};
-    }
-
-    // Session IDs derive from revisions, so neither the index nor whether the query blocks may
-    // depend on the revision.
-    Observation observe_without_access(const statemachine::Machine& state,
-                                       const Attempt& attempt) const {
-        if (!attempt.is_last && read_params_.index == no_access_index) return {};
-        return {.index = no_access_index, .responder = query_.read_result(state)};
     }
 
     void on_observation(Attempt attempt, const Observation& observation,
@@ -259,7 +251,11 @@ Responder make_responder(std::size_t bytes, std::function<Response(const Call&)>
 
 void run_blocking_query(const CallPtr& call, const ReadParameters& read_params,
                         BlockingQuery blocking) {
-    std::make_shared<BlockingRead>(call, read_params, std::move(blocking))->start();
+    statemachine::Permissions needs;
+    if (read_params.index != 0) needs.push_back(blocking.needed_to_wait);
+    const auto read = std::make_shared<BlockingRead>(call, read_params, std::move(blocking));
+    if (needs.empty()) return read->start();
+    require_rights(call, std::move(needs), [read](const CallPtr&) { read->start(); });
 }
 
 std::optional<ReadParameters> read_parameters_or_fail(const CallPtr& call) {

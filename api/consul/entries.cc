@@ -34,7 +34,7 @@ void write_entry(JsonWriter& json, const statemachine::Session& session) {
 }
 
 std::optional<ErrorReply> validate_key(std::string_view key) {
-    const auto invalid = check_prefix(key);
+    const auto invalid = check_key_prefix(key);
     if (!invalid) return std::nullopt;
     return ErrorReply{400, "Invalid key: " + invalid->why};
 }

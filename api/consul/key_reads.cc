@@ -49,6 +49,11 @@ Response key_response(const Call& call, const Ptr<KeyValue>& key, bool is_raw) {
     return response;
 }
 
+statemachine::Permission key_read_permission(statemachine::Permission::Kind extent,
+                                             const std::string& name) {
+    return {extent, statemachine::Realm::config, statemachine::verb::read, name};
+}
+
 BlockingQuery key_query(const std::string& name, bool is_raw) {
     const auto indexes = [name](const Machine& state) -> Indexes {
         const Revision last = state.last_change(name, false);
@@ -61,7 +66,8 @@ BlockingQuery key_query(const std::string& name, bool is_raw) {
             return key_response(call, key, is_raw);
         });
     };
-    return {.filter = {.keys = {name}},
+    return {.needed_to_wait = key_read_permission(statemachine::Permission::Kind::name, name),
+            .filter = {.keys = {name}},
             .is_list = false,
             .indexes = indexes,
             .read_result = read_result};
@@ -174,7 +180,9 @@ std::string_view separator_parameter(const QueryString& params) {
 // NOLINTBEGIN(clang-analyzer-cplusplus.NewDeleteLeaks)
 BlockingQuery tree_query(const CallPtr& call, const QueryString& params) {
     const bool only_names = params.has("keys");
-    BlockingQuery blocking{.filter = {.prefixes = {call->name}}};
+    BlockingQuery blocking{
+        .needed_to_wait = key_read_permission(statemachine::Permission::Kind::some, call->name),
+        .filter = {.prefixes = {call->name}}};
     blocking.is_large = [call, only_names](const Machine& state) {
         return state.name_count(call->name, small_tree_keys) == small_tree_keys ||
                (!only_names && state.key_bytes(call->name) > small_tree_bytes);
@@ -203,9 +211,7 @@ void read_keys(const CallPtr& call) {
 
     if (is_tree) return run_blocking_query(call, *read_params, tree_query(call, params));
     require_rights(
-        call,
-        {{statemachine::Permission::Kind::name, statemachine::Realm::config,
-          statemachine::verb::read, call->name}},
+        call, {key_read_permission(statemachine::Permission::Kind::name, call->name)},
         [read_params = *read_params, is_raw = params.has("raw")](const CallPtr& allowed) {
             run_blocking_query(allowed, read_params, key_query(allowed->name, is_raw));
         });

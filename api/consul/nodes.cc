@@ -1,5 +1,6 @@
 // This file presents the members as Consul servers.
 #include <algorithm>
+#include <array>
 
 #include "api/consul/blocking.h"
 #include "api/consul/go_json.h"
@@ -43,14 +44,26 @@ void write_gossip_member(JsonWriter& json, const Call& call, const core::Status&
     json.number("DelegateMin", 2).number("DelegateMax", 5).number("DelegateCur", 4).close('}');
 }
 
+bool may_read_members(const Call& call) {
+    const auto rights = identify(*call.services.gateway.access(), call.auth.credentials).rights;
+    return rights && rights->allows(statemachine::Realm::members, statemachine::verb::read, {});
+}
+
+// Go clients send unset fields as null or as empty values.
+bool has_more_than_a_node(const GoObject& registration) {
+    constexpr std::array fields{"Service", "Check", "Checks", "NodeMeta", "TaggedAddresses"};
+    return std::ranges::any_of(fields, [&](const char* name) {
+        const JsonField* field = registration.find(name);
+        return field != nullptr && field->raw != "{}" && field->raw != "[]";
+    });
+}
+
 // Writes one row of a member list. A caller who may not read the members gets no rows.
 using WriteMember =
     std::function<void(JsonWriter&, const Call&, const core::Status&, const core::MemberView&)>;
 
 Response members_response(const Call& call, const core::Status& status, const WriteMember& write) {
-    const auto rights = identify(*call.services.gateway.access(), call.auth.credentials).rights;
-    const bool may_see =
-        rights && rights->allows(statemachine::Realm::members, statemachine::verb::read, {});
+    const bool may_see = may_read_members(call);
     auto members = may_see ? status.members : std::vector<core::MemberView>();
     std::ranges::sort(members, {}, [](const core::MemberView& view) { return view.member.name; });
     JsonWriter json;
@@ -78,7 +91,10 @@ void serve_catalog(const CallPtr& call, const ReadParameters& read_params,
     };
     run_blocking_query(
         call, read_params,
-        {.indexes =
+        {.needed_to_wait = {.kind = statemachine::Permission::Kind::name,
+                            .realm = statemachine::Realm::members,
+                            .verbs = statemachine::verb::read},
+         .indexes =
              [](const statemachine::Machine& state) {
                  const auto index = index_of_members(state.globals().epochs);
                  return Indexes{index, index};
@@ -215,12 +231,25 @@ void show_raft(const CallPtr& call) {
     });
 }
 
-// tooz registers its configured node. The catalog consists of the members, so nothing is stored.
-void ignore_catalog_change(const CallPtr& call) {
-    const GoObject body(call->request.body, "structs.RegisterRequest", "");
+// tooz registers the member that it is connected to. The catalog consists of the members, so only a
+// registration that would change nothing succeeds.
+void confirm_catalog_node(const CallPtr& call) {
+    GoObject body(call->request.body, "structs.RegisterRequest", "");
+    const std::string node = lower(body.text("Node").value_or(""));
+    const std::string address = body.text("Address").value_or("");
     if (body.error()) return send_error(call, {400, "Request decode failed: " + *body.error()});
     if (const auto error = check_datacenter(*call)) return send_error(call, *error);
-    call->respond(go_json_response(*call, "true"));
+    const bool is_bare = !has_more_than_a_node(body);
+    with_status(call, [node, address, is_bare](const Call& current, const core::Status& status) {
+        const auto is_same = [&](const core::MemberView& view) {
+            return view.member.name == node && address_of(view).host == address;
+        };
+        if (is_bare && may_read_members(current) && std::ranges::any_of(status.members, is_same))
+            return go_json_response(current, "true");
+        return text_response({400,
+                              "Gavel does not support Consul's service catalog: it cannot "
+                              "store nodes, services or checks there"});
+    });
 }
 
 }  // namespace gavel::api::consul

@@ -8,6 +8,7 @@
 #include "api/consul/handlers.h"
 #include "api/consul/request.h"
 #include "api/consul/responses.h"
+#include "api/consul/unsupported.h"
 #include "api/preconditions.h"
 #include "base/hex.h"
 #include "base/utf8.h"
@@ -23,61 +24,60 @@ void reject_snapshot(const CallPtr& call) {
     send_error(call, {400, "Gavel does not support Consul snapshots; use 'gavel backup'"});
 }
 
-// `capture_name` names the rest of the path. It is empty if the path must match exactly.
-constexpr Route make_route(Method method, std::string_view path, std::string_view capture_name,
-                           void (*handle)(const CallPtr&),
-                           RouteRight right = route_rights::any_caller) {
-    return {.method = method,
-            .path = path,
-            .capture = capture_name.empty() ? Route::Capture::none : Route::Capture::rest,
-            .called = capture_name,
-            .handle = handle,
-            .right = right,
-            .stream = method == Method::get ? Route::Stream::when_it_waits : Route::Stream::never};
+void reject_catalog_removal(const CallPtr& call) {
+    send_error(call, {400,
+                      "Gavel does not support Consul's service catalog: it has nothing to "
+                      "deregister there"});
 }
 
+// A route with `any_caller` requires the rights on the keys that it names, or lists only what the
+// caller may read. BlockingQuery::needed_to_wait says who may wait.
 constexpr auto served_routes = [] {
     using namespace route_rights;  // NOLINT(google-build-using-namespace)
+    using consumes::keys, consumes::locks, consumes::nothing, consumes::poll,
+        consumes::registrations, consumes::sessions, consumes::write;
     constexpr Method get = Method::get;
     constexpr Method put = Method::put;
+    constexpr Consumption writes_keys = write | keys | locks;
     return std::array{
-        make_route(get, "/v1/kv/", "key", read_keys),
-        make_route(put, "/v1/kv/", "key", write_key),
-        make_route(Method::remove, "/v1/kv/", "key", remove_keys),
-        make_route(put, "/v1/session/renew/", "id", renew_session, releases),
-        make_route(put, "/v1/txn", "", run_transaction),
-        make_route(put, "/v1/session/create", "", create_session, uses_sessions),
-        make_route(put, "/v1/session/destroy/", "id", destroy_session, releases),
-        make_route(get, "/v1/session/info/", "id", show_session),
-        make_route(get, "/v1/session/list", "", show_sessions),
-        make_route(get, "/v1/session/node/", "node", show_sessions_of_node),
-        make_route(get, "/v1/status/leader", "", show_leader, reads_members),
-        make_route(get, "/v1/status/peers", "", show_peers, reads_members),
-        make_route(get, "/v1/agent/self", "", show_self, reads_members),
-        make_route(get, "/v1/agent/members", "", show_members),
-        make_route(get, "/v1/catalog/nodes", "", show_nodes),
-        make_route(get, "/v1/catalog/datacenters", "", show_datacenters),
-        make_route(put, "/v1/catalog/register", "", ignore_catalog_change, uses_sessions),
-        make_route(put, "/v1/catalog/deregister", "", ignore_catalog_change, uses_sessions),
-        make_route(get, "/v1/health/node/", "node", show_node_health),
-        make_route(get, "/v1/operator/raft/configuration", "", show_raft, reads_members),
-        make_route(get, "/v1/agent/services", "", show_services),
-        make_route(get, "/v1/agent/checks", "", show_checks),
-        make_route(put, "/v1/agent/service/register", "", register_service, uses_sessions),
-        make_route(put, "/v1/agent/service/deregister/", "id", deregister_service, uses_sessions),
-        make_route(put, "/v1/agent/check/register", "", register_check, uses_sessions),
-        make_route(put, "/v1/agent/check/deregister/", "id", deregister_check, uses_sessions),
-        make_route(put, "/v1/agent/check/pass/", "id", pass_check, uses_sessions),
-        make_route(put, "/v1/agent/check/warn/", "id", warn_check, uses_sessions),
-        make_route(put, "/v1/agent/check/fail/", "id", fail_check, uses_sessions),
-        make_route(put, "/v1/agent/check/update/", "id", update_check, uses_sessions),
-        make_route(get, "/v1/acl/", "rest", reject_acl, public_access),
-        make_route(put, "/v1/acl/", "rest", reject_acl, public_access),
-        make_route(Method::post, "/v1/acl/", "rest", reject_acl, public_access),
-        make_route(Method::remove, "/v1/acl/", "rest", reject_acl, public_access),
-        make_route(get, "/v1/snapshot", "", reject_snapshot, public_access),
-        make_route(put, "/v1/snapshot", "", reject_snapshot, public_access),
-        make_route(get, "/", "", show_banner, public_access)};
+        Route(get, "/v1/kv/{key*}", read_keys, any_caller, poll),
+        Route(put, "/v1/kv/{key*}", write_key, any_caller, writes_keys),
+        Route(Method::remove, "/v1/kv/{key*}", remove_keys, any_caller, write),
+        Route(put, "/v1/session/renew/{id*}", renew_session, releases, nothing),
+        Route(put, "/v1/txn", run_transaction, any_caller, writes_keys),
+        Route(put, "/v1/session/create", create_session, uses_sessions, write | sessions),
+        Route(put, "/v1/session/destroy/{id*}", destroy_session, releases, write),
+        Route(get, "/v1/session/info/{id*}", show_session, any_caller, poll),
+        Route(get, "/v1/session/list", show_sessions, any_caller, poll),
+        Route(get, "/v1/session/node/{node*}", show_sessions_of_node, any_caller, poll),
+        Route(get, "/v1/status/leader", show_leader, reads_members, nothing),
+        Route(get, "/v1/status/peers", show_peers, reads_members, nothing),
+        Route(get, "/v1/agent/self", show_self, reads_members, nothing),
+        Route(get, "/v1/agent/members", show_members, any_caller, nothing),
+        Route(get, "/v1/catalog/nodes", show_nodes, any_caller, poll),
+        Route(get, "/v1/catalog/datacenters", show_datacenters, any_caller, nothing),
+        Route(put, "/v1/catalog/register", confirm_catalog_node, uses_sessions, nothing),
+        Route(put, "/v1/catalog/deregister", reject_catalog_removal, uses_sessions, nothing),
+        Route(get, "/v1/health/node/{node*}", show_node_health, any_caller, poll),
+        Route(get, "/v1/operator/raft/configuration", show_raft, reads_members, nothing),
+        Route(get, "/v1/agent/services", show_services, any_caller, nothing),
+        Route(get, "/v1/agent/checks", show_checks, any_caller, nothing),
+        Route(put, "/v1/agent/service/register", register_service, uses_sessions, registrations),
+        Route(put, "/v1/agent/service/deregister/{id*}", deregister_service, uses_sessions,
+              nothing),
+        Route(put, "/v1/agent/check/register", register_check, uses_sessions, registrations),
+        Route(put, "/v1/agent/check/deregister/{id*}", deregister_check, uses_sessions, nothing),
+        Route(put, "/v1/agent/check/pass/{id*}", pass_check, uses_sessions, nothing),
+        Route(put, "/v1/agent/check/warn/{id*}", warn_check, uses_sessions, nothing),
+        Route(put, "/v1/agent/check/fail/{id*}", fail_check, uses_sessions, nothing),
+        Route(put, "/v1/agent/check/update/{id*}", update_check, uses_sessions, nothing),
+        Route(get, "/v1/acl/{rest*}", reject_acl, public_access, nothing),
+        Route(put, "/v1/acl/{rest*}", reject_acl, public_access, nothing),
+        Route(Method::post, "/v1/acl/{rest*}", reject_acl, public_access, nothing),
+        Route(Method::remove, "/v1/acl/{rest*}", reject_acl, public_access, nothing),
+        Route(get, "/v1/snapshot", reject_snapshot, public_access, nothing),
+        Route(put, "/v1/snapshot", reject_snapshot, public_access, nothing),
+        Route(get, "/", show_banner, public_access, nothing)};
 }();
 
 bool matches_route(std::string_view path, const Route& route) {
@@ -126,7 +126,7 @@ Response no_route_response(const Request& request, std::string_view path) {
     for (const Route& route : served_routes) {
         if (matches_route(path, route)) allowed.append(",").append(to_string(route.method));
     }
-    if (allowed == "OPTIONS") return {.status = 404};
+    if (allowed == "OPTIONS") return text_response({404, describe_unsupported_path(path)});
     const auto method =
         request.method == Method::other ? request.other_method : to_string(request.method);
     Response response;
@@ -176,7 +176,7 @@ void dispatch(const CallPtr& call, std::size_t first_route) {
             return send_error(call,
                               {400, "Gavel does not support the filter and node-meta parameters"});
         const auto index = parse_go_number(params.value("index"));
-        call->asks_to_wait = route.method == Method::get && index && *index != 0;
+        call->asks_to_wait = route.consumes.includes(consumes::poll) && index && *index != 0;
         return admit_request(call, route, dispatch_to_handler);
     }
     call->respond(no_route_response(request, *path));

@@ -7,6 +7,7 @@
 #include "api/consul/go_json.h"
 #include "api/consul/go_text.h"
 #include "api/consul/nodes.h"
+#include "api/consul/registrant.h"
 #include "api/consul/request.h"
 
 namespace gavel::api::consul {
@@ -72,7 +73,14 @@ Result<milliseconds, ErrorReply> parse_session_lifetime(const std::string& ttl,
     return std::chrono::ceil<milliseconds>(2 * *parsed);
 }
 
-std::optional<ErrorReply> bind_to_node(statemachine::ConsulTerms& terms,
+ErrorReply reject_session_check(const Call& call, const std::string& check) {
+    if (!call.services.agent.has_check(prepare_registrant(call), check))
+        return {500, "Missing check '" + check + "' registration"};
+    return {500, "Gavel does not support binding a session to check '" + check +
+                     "'; use serfHealth or a session TTL"};
+}
+
+std::optional<ErrorReply> bind_to_node(const Call& call, statemachine::ConsulTerms& terms,
                                        const std::vector<std::string>& checks,
                                        const core::Status& status) {
     const auto node = std::ranges::find_if(
@@ -81,8 +89,7 @@ std::optional<ErrorReply> bind_to_node(statemachine::ConsulTerms& terms,
         });
     if (node == status.members.end()) return ErrorReply{500, "Missing node registration"};
     for (const std::string& check : checks) {
-        if (check != "serfHealth")
-            return ErrorReply{500, "Missing check '" + check + "' registration"};
+        if (check != "serfHealth") return reject_session_check(call, check);
         if (!is_alive(status, *node))
             return ErrorReply{500, "Check 'serfHealth' is in critical state"};
         terms.member = node->member.id;
@@ -116,7 +123,7 @@ Result<statemachine::OpenSession, ErrorReply> parse_session_body(const Call& cal
     const auto lifetime =
         parse_session_lifetime(terms.ttl, call.services.options.consul.session_ttl_min);
     if (!lifetime) return lifetime.error();
-    if (auto error = bind_to_node(terms, checks, status)) return *std::move(error);
+    if (auto error = bind_to_node(call, terms, checks, status)) return *std::move(error);
 
     command.ttl = lifetime->count();
     command.lock_delay = std::chrono::ceil<milliseconds>(

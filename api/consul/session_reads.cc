@@ -45,13 +45,22 @@ Responder visible_sessions(const statemachine::Machine& state, const Call& call,
     });
 }
 
+// Either permission suffices, so this returns the one that the caller has, if any.
+statemachine::Permission permission_to_see_sessions(const statemachine::Rights& rights) {
+    using statemachine::Permission;
+    Permission all{Permission::Kind::prefix, statemachine::Realm::locks, statemachine::verb::read};
+    if (rights.allows(all)) return all;
+    return {.kind = Permission::Kind::sessions};
+}
+
 void serve_sessions(const CallPtr& call, const ReadParameters& read_params, bool scans_all,
                     const FindSessions& find) {
     if (const auto error = check_datacenter(*call)) return send_query_error(call, *error);
     constexpr std::size_t large_list_sessions = 64;
     run_blocking_query(
         call, read_params,
-        {.is_large =
+        {.needed_to_wait = permission_to_see_sessions(*call->auth.principal.rights),
+         .is_large =
              [scans_all](const statemachine::Machine& state) {
                  return scans_all && state.sessions().size() >= large_list_sessions;
              },

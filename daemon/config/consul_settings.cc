@@ -1,13 +1,33 @@
 #include "daemon/config/consul_settings.h"
 
 #include "api/durations.h"
+#include "net/local_socket.h"
 
 namespace gavel::daemon {
 namespace {
 
+// Consul's own configuration spells the address as unix://PATH.
+std::optional<std::string> set_consul_socket(Options& options, std::string_view address) {
+    const auto path = address.substr(address.starts_with("unix://") ? 7 : 5);
+    if (!path.starts_with('/') || path.size() > net::socket_path_bytes_max ||
+        path.find('\0') != std::string_view::npos) {
+        return "expected unix: followed by an absolute path of up to " +
+               std::to_string(net::socket_path_bytes_max) + " bytes";
+    }
+    options.consul_socket = path;
+    return std::nullopt;
+}
+
+std::string show_consul_listen(const Options& options) {
+    if (!options.consul_socket.empty()) return "unix:" + options.consul_socket;
+    return options.consul_listen ? to_string(*options.consul_listen) : "";
+}
+
 std::optional<std::string> set_consul_listen(Options& options, const std::string& text) {
     options.consul_listen.reset();
+    options.consul_socket.clear();
     if (text.empty()) return std::nullopt;
+    if (text.starts_with("unix:") && !parse_address(text)) return set_consul_socket(options, text);
     const auto address = parse_address(text);
     if (!address) return address.error().what;
     options.consul_listen = *address;
@@ -36,9 +56,9 @@ std::optional<std::string> set_consul_ttl_min(Options& options, const std::strin
 std::vector<Setting> consul_settings() {
     return {
         {"consul-listen", "HOST:PORT",
-         "Address for the Consul-compatible API, such as 127.0.0.1:8500. Default: disabled.",
-         set_consul_listen,
-         [](const Options& o) { return o.consul_listen ? to_string(*o.consul_listen) : ""; }},
+         "Address for the Consul-compatible API, such as 127.0.0.1:8500, or unix:PATH for a Unix "
+         "socket. Default: disabled.",
+         set_consul_listen, show_consul_listen},
         {"consul-datacenter", "NAME",
          "Datacenter name that the Consul-compatible API reports and accepts.",
          set_consul_datacenter, [](const Options& o) { return o.http.consul.datacenter; }},
