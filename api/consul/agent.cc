@@ -5,12 +5,16 @@
 namespace gavel::api::consul {
 namespace {
 
+bool has_expired(const Agent::Check& check, Agent::Time now) {
+    return check.type == "ttl" && now - check.renewed_at >= check.ttl;
+}
+
 // Returns the check as it is at `now`. Only a TTL check that was renewed in time can be healthy.
 Agent::Check evaluate_check(Agent::Check check, Agent::Time now) {
     if (check.type != "ttl") {
         check.status = "critical";
         check.output = "Gavel does not run " + check.type + " checks";
-    } else if (now - check.renewed_at >= check.ttl) {
+    } else if (has_expired(check, now)) {
         check.status = "critical";
         check.output = check.output.empty()
                            ? "TTL expired"
@@ -19,14 +23,16 @@ Agent::Check evaluate_check(Agent::Check check, Agent::Time now) {
     return check;
 }
 
-// A TTL check that is registered again keeps its status, and its TTL restarts.
+// A check that is registered again keeps its status. Its TTL restarts unless it has expired.
 void store_check(Agent::Checks& checks, const std::string& id, Agent::Check check,
                  Agent::Time now) {
-    if (const auto previous = checks.find(id); previous != checks.end()) {
-        check.status = evaluate_check(previous->second, now).status;
-        check.output = previous->second.output;
-    }
     check.renewed_at = now;
+    if (const auto found = checks.find(id); found != checks.end()) {
+        const Agent::Check& previous = found->second;
+        check.status = evaluate_check(previous, now).status;
+        check.output = previous.output;
+        if (has_expired(previous, now)) check.renewed_at = previous.renewed_at;
+    }
     checks.insert_or_assign(id, std::move(check));
 }
 
