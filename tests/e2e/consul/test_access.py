@@ -16,7 +16,7 @@ OPEN = {'/', '/v1/acl/', '/v1/snapshot', '/v1/catalog/datacenters'}
 
 def test_no_route_reveals_or_changes_anything_without_a_permission(run: Run) -> None:
     table = (ROOT / 'api/consul/routes.cc').read_text()
-    routes = re.findall(r'make_route\((?:Method::)?(\w+), "([^"]+)"', table)
+    routes = re.findall(r'Route\((?:Method::)?(\w+), "([^"{]+)', table)
     assert len(routes) > 30
     with ConsulCluster(run) as cluster:
         cluster.deny_by_default()
@@ -74,6 +74,16 @@ def test_a_blocking_query_ends_when_its_token_is_revoked(run: Run) -> None:
         await_that('both wait', lambda: b'\ngavel_http_waiting 2' in cluster.root.ask('GET', '/metrics').body)
         cluster.revoke(caller)
         assert [wait.result(30).status for wait in waits] == [403, 403]
+
+
+def test_callers_without_a_permission_take_no_waiting_slot(run: Run) -> None:
+    with ConsulCluster(run, options=['--max-waits=1']) as cluster:
+        cluster.deny_by_default()
+        ann = cluster.agent(token=cluster.enrol('ann', APP).token)
+        for caller in cluster.agent(), ann:
+            for target in 'kv/b/?recurse&', 'catalog/nodes?':
+                assert caller.ask('GET', f'{target}index=999999999999999&wait=10m').status == 403
+        assert ann.ask('GET', 'kv/app/?recurse&index=999999999999999&wait=10ms').status == 404
 
 
 def test_a_change_of_permissions_raises_the_index_of_a_tree(run: Run) -> None:

@@ -10,7 +10,11 @@ from support.run import Run
 
 EXAMPLES = ROOT.parent / 'shared/examples/consul'
 # The keys are the numbers of the cases. docs/consul.md lists each difference.
-DIFFERENCES = {262: 'indexes begin high, so 99999999 is not ahead of them'}
+DIFFERENCES = {
+    22: 'the 404 of an unknown path has a body',
+    262: 'indexes begin high, so 99999999 is not ahead of them',
+    344: 'the catalog stores no external node',
+    345: 'the catalog has nothing to deregister'}
 
 
 @pytest.mark.serial  # The replay allows some blocking queries only 10 ms of deviation.

@@ -6,6 +6,7 @@ import signal
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from urllib.parse import quote
 
 import pytest
 
@@ -39,6 +40,20 @@ def test_a_key_is_the_same_through_both_apis(run: Run) -> None:
         own.call('POST', 'rollback', {'key': 'app/a', 'to_revision': first})
         assert agent.ask('GET', 'kv/app/a?raw').body == b'{"n": 1}'
         assert agent.entry('app/a')['Flags'] == 2**64 - 1
+
+
+def test_a_key_with_the_longest_name_can_be_locked_and_survives_a_restart(run: Run) -> None:
+    name = 'vault/' + 'ü' * 1021
+    with ConsulCluster(run) as cluster:
+        agent, target = cluster.agent(), f'kv/{quote(name)}'
+        session = agent.open_session(TTL='10m')
+        assert agent.call('PUT', f'{target}?acquire={session}', b'secret')
+        assert agent.ask('PUT', f'{target}x').status == 400
+        cluster.stop(signal.SIGKILL)
+        cluster.start()
+        entry, = cluster.agent(1).call('GET', 'kv/vault/?recurse')
+        assert (entry['Key'], entry['Session']) == (name, session)
+        assert cluster.anonymous.ask('GET', f'config/{quote(name)}').body == b'secret'
 
 
 @pytest.mark.smoke

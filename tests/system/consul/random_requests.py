@@ -6,7 +6,7 @@ import random
 from dataclasses import dataclass
 from urllib.parse import quote
 
-NAMES = ['a', 'a/', 'a/b', 'a/b/c', 'a/c', 'ab', 'b', 'b c+d', 'ü/<&>']
+NAMES = ['a', 'a/', 'a/b', 'a/b/c', 'a/c', 'ab', 'b', 'b c+d', 'ü/<&>', 'a/' + 'long' * 490]
 ONLY_IN_TRANSACTIONS = ['a//b', 'a/./b', 'a/..']
 PREFIXES = ['', 'a', 'a/', 'a/b', 'b', 'none']
 VALUES = [b'', b'v', b'w', b'{"a": 1}', b'\0\xff<']

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 import pytest
 
 from e2e.consul.agents import Agent, ConsulCluster, index_of
-from support.asking import Answer
+from support.asking import Answer, await_that
 from support.run import Run
 from system.consul.random_requests import RequestGenerator, Request
 from system.consul.servers import consul
@@ -99,3 +99,28 @@ def test_the_responses_match_those_of_consul(run: Run) -> None:
                 cluster.lose_leader(spares_first=True)
                 ours.agent.call('DELETE', 'kv/led')
         print(f'{requests} requests, {rounds // 4} leaders were killed')
+
+
+def registrations_through_an_expiry(agent: Agent) -> list[object]:
+    def states() -> dict[str, tuple[str, str]]:
+        checks = agent.call('GET', 'agent/checks')
+        return {name: (check['Status'], check['Output']) for name, check in checks.items()}
+
+    service = {'Name': 'web', 'Address': '127.0.0.1', 'Port': 80, 'Check': {'TTL': '4s', 'Status': 'passing'},
+               'TaggedAddresses': {'public': {'Address': 'web.example', 'Port': 443}}}
+    agent.call('PUT', 'agent/service/register', service)
+    agent.call('PUT', 'agent/check/register', {'Name': 'beat', 'TTL': 4_000_000_000})
+    agent.call('PUT', 'agent/check/warn/beat?note=slow')
+    seen: list[object] = [states(), agent.call('GET', 'agent/services')]
+    await_that('both have expired', lambda: {status for status, _ in states().values()} == {'critical'})
+    seen.append(states())
+    agent.call('PUT', 'agent/service/register', service)
+    agent.call('PUT', 'agent/check/pass/beat')
+    seen.append(states())
+    refused = agent.ask('PUT', 'agent/check/register', {'Name': 'never', 'TTL': '0s'})
+    return [*seen, refused.status, refused.body]
+
+
+def test_services_and_ttl_checks_match_those_of_consul(run: Run) -> None:
+    with ConsulCluster(run) as cluster, consul(cluster.folder) as real:
+        assert registrations_through_an_expiry(cluster.agent()) == registrations_through_an_expiry(real)

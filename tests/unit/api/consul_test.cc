@@ -33,6 +33,19 @@ TEST(ConsulApiBelowItsLevel, SaysWhatIsMissing) {
     }
 }
 
+TEST(ConsulApiBelowItsLevel, RefusesALongKeyNameAsInvalid) {
+    Desk desk;
+    desk.speaks_consul = desk.gateway.refuses_what_the_level_lacks = true;
+    desk.gateway.run(statemachine::RaiseLevel{statemachine::long_names_level - 1, 1});
+    const std::string target = "/v1/kv/" + std::string(400, 'k');
+
+    EXPECT_EQ(desk.put(target)->status(), 200U);
+    const auto refused = desk.put(target + 'k');
+    EXPECT_EQ(refused->status(), 400U);
+    EXPECT_THAT(refused->answer.value().body, HasSubstr("upgrade"));
+    EXPECT_EQ(desk.get(target + 'k')->status(), 404U);
+}
+
 TEST_F(ConsulApi, WakesAQueryOnlyWhenItsResultChanges) {
     put("/v1/kv/a/present", "1");
     const auto present = wait_for("/v1/kv/a/present?"), absent = wait_for("/v1/kv/a/absent?"),
@@ -117,16 +130,102 @@ TEST_F(ConsulApiAfterNarrowing, HidesTheRevisionFromACallerWithoutAToken) {
           std::string("/v1/catalog/nodes?"), "/v1/health/node/" + node + '?'}) {
         EXPECT_EQ(get(target)->field("X-Consul-Index"), "1") << target;
         EXPECT_NE(get(target, {admin})->field("X-Consul-Index"), "1") << target;
-        for (const char* guess : {"index=2", "index=999999"})
-            EXPECT_EQ(get(target + guess)->field("X-Consul-Index"), "1") << target << guess;
-
-        const auto held = wait_for(target);
-        put("/v1/session/create", "", {admin});
-        pass(std::chrono::seconds(9));
-        EXPECT_FALSE(held->answer) << target;
-        pass(std::chrono::seconds(1));
-        EXPECT_EQ(held->field("X-Consul-Index"), "1") << target;
+        for (const char* guess : {"index=1", "index=2", "index=999999"}) {
+            const auto refused = get(target + guess);
+            EXPECT_EQ(refused->status(), 403U) << target << guess;
+            EXPECT_EQ(refused->field("X-Consul-Index"), "") << target << guess;
+        }
     }
+}
+
+TEST_F(ConsulApiAfterNarrowing, LetsACallerWaitOnlyForWhatItMayRead) {
+    using statemachine::Realm;
+    const auto reader_of = [this](const std::string& name, Realm realm, const std::string& what) {
+        return enrol(name, {.rules = {{realm, what, statemachine::verb::read}}});
+    };
+    const Header keys = reader_of("keys", Realm::config, "a/b/");
+    const Header locks = reader_of("locks", Realm::locks, "");
+    const Header nodes = reader_of("nodes", Realm::members, "");
+    const std::vector<std::tuple<std::string, Header, Header>> cases{
+        {"/v1/kv/a/b/c?", keys, locks},
+        {"/v1/kv/a/?recurse&", keys, locks},
+        {"/v1/kv/?keys&", keys, nodes},
+        {"/v1/kv/b/?recurse&", admin, keys},
+        {"/v1/session/list?", locks, keys},
+        {"/v1/session/node/n?", locks, keys},
+        {"/v1/session/info/" + session + '?', locks, keys},
+        {"/v1/catalog/nodes?", nodes, keys},
+        {"/v1/health/node/n?", nodes, keys}};
+
+    for (const auto& [target, allowed, denied] : cases) {
+        const std::string query = target + "wait=1s&index=999999";
+        EXPECT_EQ(get(query, {denied})->status(), 403U) << target;
+        EXPECT_EQ(waits.taken(), 0U) << target;
+        const auto held = get(query, {allowed});
+        EXPECT_FALSE(held->answer) << target;
+        EXPECT_EQ(waits.taken(), 1U) << target;
+        pass(std::chrono::seconds(1));
+    }
+}
+
+TEST_F(ConsulApiAfterNarrowing, EndsAWaitWhenItsCallerLosesThePermission) {
+    const Header ann =
+        enrol("ann", {.rules = {{statemachine::Realm::config, "a/", statemachine::verb::read}}});
+    const auto held = get("/v1/kv/?recurse&index=999999", {ann});
+    ASSERT_FALSE(held->answer);
+
+    change_access(statemachine::SetIdentity{{.name = "ann"}});
+    hub.on_access_changed();
+    take_mail();
+
+    EXPECT_EQ(held->status(), 403U);
+}
+
+TEST_F(ConsulApiAfterNarrowing, NamesTheLimitOfAnIdentityAndLetsItRelease) {
+    const Header ann =
+        enrol("ann", {.rules = {{statemachine::Realm::config, "", statemachine::verb::write}}},
+              {.locks = 1});
+    const std::string own = put("/v1/session/create", "", {ann})->json().at("ID");
+    ASSERT_EQ(put("/v1/kv/a?acquire=" + own, "", {ann})->json(), true);
+    const std::string lock_b = R"([{"KV":{"Verb":"lock","Key":"b","Session":")" + own + R"("}}])";
+
+    for (const auto& call :
+         {put("/v1/kv/b?acquire=" + own, "", {ann}), put("/v1/txn", lock_b, {ann})}) {
+        EXPECT_EQ(call->status(), 500U);
+        EXPECT_THAT(call->answer.value().body,
+                    ::testing::AllOf(::testing::StartsWith("limit-reached: "),
+                                     HasSubstr("identity"), HasSubstr("locks")));
+    }
+    EXPECT_EQ(put("/v1/kv/a?release=" + own, "", {ann})->json(), true);
+    EXPECT_EQ(put("/v1/txn", lock_b, {ann})->status(), 200U);
+}
+
+TEST_F(ConsulApi, NamesTheUnsupportedFeatureOfAPath) {
+    for (const auto& [target, feature] :
+         {std::pair("/v1/catalog/services", "service catalog"),
+          std::pair("/v1/health/service/web", "health"), std::pair("/v1/event/list", "events"),
+          std::pair("/v1/connect/ca/roots", "Connect"),
+          std::pair("/v1/nope?token=secret", "/v1/nope;")}) {
+        const auto call = get(target);
+        EXPECT_EQ(call->status(), 404U) << target;
+        EXPECT_THAT(call->answer.value().body, HasSubstr(feature));
+    }
+}
+
+TEST_F(ConsulApi, AcceptsKeyNamesOfUpTo2048Bytes) {
+    const std::string longest(2'048, 'k');
+    const auto set_in_transaction = [this](const std::string& key) {
+        return put("/v1/txn", R"([{"KV":{"Verb":"set","Key":")" + key + R"("}}])")->status();
+    };
+
+    EXPECT_EQ(put("/v1/kv/" + longest, "v")->status(), 200U);
+    EXPECT_EQ(set_in_transaction(longest), 200U);
+    EXPECT_EQ(put("/v1/kv/" + longest + 'k')->status(), 400U);
+    EXPECT_EQ(set_in_transaction(longest + 'k'), 400U);
+    EXPECT_EQ(remove("/v1/kv/" + longest + "k?recurse")->status(), 400U);
+    EXPECT_EQ(get("/v1/kv/?keys")->json(), nlohmann::json{longest});
+    EXPECT_EQ(remove("/v1/kv/" + longest + "?recurse")->status(), 200U);
+    EXPECT_EQ(get("/v1/kv/" + longest)->status(), 404U);
 }
 
 TEST_F(ConsulApi, LimitsAKeyListByItsEscapedSize) {
@@ -179,7 +278,7 @@ TEST_F(ConsulApi, KeepsTheReportOfACheckThatIsRegisteredAgain) {
 }
 
 TEST_F(ConsulApi, LeavesTheLongestFolderListable) {
-    put("/v1/kv/f/" + std::string(397, 'x') + '/');
+    put("/v1/kv/f/" + std::string(statemachine::key_name_bytes_max - 3, 'x') + '/');
     put("/v1/kv/f/z");
     speaks_consul = false;
 
