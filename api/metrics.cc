@@ -4,8 +4,10 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "alarms/catalogue.h"
+#include "api/access/identity_limits.h"
 #include "api/access/rate_limiter.h"
 #include "api/process_stats.h"
 #include "api/resources/resources.h"
@@ -41,6 +43,7 @@ public:
         head(name, type, help);
         sample(name, "", std::to_string(value));
     }
+    void append(const Samples& other) { text_ += other.text_; }
     std::string take() { return std::move(text_); }
 
 private:
@@ -332,6 +335,40 @@ void write_access(Samples& samples, const Call& call) {
                 rate_limiter.anonymous_requests);
 }
 
+std::vector<IdentityAccount> limited_accounts(const statemachine::Machine& state) {
+    std::vector<IdentityAccount> accounts;
+    for (const auto& [id, rights] : state.access()->rights) {
+        if (rights->allowance() != statemachine::Allowance{})
+            accounts.push_back(account_of(state, rights));
+    }
+    return accounts;
+}
+
+void write_identities(Samples& samples, const Call& call,
+                      const std::vector<IdentityAccount>& accounts) {
+    if (!call.auth.is_enforced) return;
+    constexpr std::string_view limit = "gavel_identity_limit";
+    constexpr std::string_view usage = "gavel_identity_usage";
+    Samples uses;
+    samples.head(limit, "gauge",
+                 "Limit in effect for an identity, by resource. Present only when access control "
+                 "is enabled, for the limits that are set.");
+    uses.head(
+        usage, "gauge",
+        "An identity's use of a resource; streams and registrations are those on this member. "
+        "Present only when access control is enabled, for the limits that are set, except rate.");
+    for (const IdentityAccount& account : accounts) {
+        for (const ResourceUse& use : resource_uses(call.services, account)) {
+            if (use.limit == 0) continue;
+            const std::string labels = "identity=\"" + account.rights->identity().name +
+                                       "\",resource=\"" + std::string(use.resource) + '"';
+            samples.sample(limit, labels, std::to_string(use.limit));
+            if (use.used) uses.sample(usage, labels, std::to_string(*use.used));
+        }
+    }
+    samples.append(uses);
+}
+
 void write_tls(Samples& samples, const Call& call) {
     const auto& status = call.services.options.tls.status;
     if (!status) return;
@@ -359,6 +396,27 @@ void write_tls(Samples& samples, const Call& call) {
         "the option that names the file. Present only when TLS is configured.");
     for (const auto& ending : endings)
         samples.sample(due, "option=\"" + ending.option + '"', ending.is_expiring ? "1" : "0");
+}
+
+void respond_with_metrics(const CallPtr& call, std::vector<IdentityAccount> accounts) {
+    with_status(
+        call, [accounts = std::move(accounts)](const Call& back, const core::Status& status) {
+            Samples samples;
+            samples.head(
+                "gavel_build_info", "gauge",
+                "Always 1. The version label holds the version of gaveld that this member runs.");
+            samples.sample("gavel_build_info", "version=\"" + status.version + '"', "1");
+            write_member(samples, status);
+            write_http(samples, back);
+            write_tls(samples, back);
+            write_access(samples, back);
+            write_identities(samples, back, accounts);
+            write_process(samples);
+            Response response;
+            response.add("Content-Type", "text/plain; version=0.0.4; charset=utf-8");
+            response.body = samples.take();
+            return response;
+        });
 }
 
 }  // namespace
@@ -403,22 +461,14 @@ std::vector<Metrics::Counted> Metrics::answers() const {
 }
 
 void get_metrics(const CallPtr& call) {
-    with_status(call, [](const Call& back, const core::Status& status) {
-        Samples samples;
-        samples.head(
-            "gavel_build_info", "gauge",
-            "Always 1. The version label holds the version of gaveld that this member runs.");
-        samples.sample("gavel_build_info", "version=\"" + status.version + '"', "1");
-        write_member(samples, status);
-        write_http(samples, back);
-        write_tls(samples, back);
-        write_access(samples, back);
-        write_process(samples);
-        Response response;
-        response.add("Content-Type", "text/plain; version=0.0.4; charset=utf-8");
-        response.body = samples.take();
-        return response;
-    });
+    if (!call->auth.is_enforced) return respond_with_metrics(call, {});
+    // A member that cannot read its state still reports the other metrics.
+    query(
+        call, {.stale = true, .timeout = call->services.options.request_timeout}, limited_accounts,
+        [](const CallPtr& back, const std::vector<IdentityAccount>& accounts, std::uint64_t) {
+            respond_with_metrics(back, accounts);
+        },
+        [](const CallPtr& back, core::Failure) { respond_with_metrics(back, {}); });
 }
 
 }  // namespace gavel::api

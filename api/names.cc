@@ -79,8 +79,7 @@ std::optional<Unfit> check_prefix_in_path(std::string_view prefix) {
     return check_whole_segments(prefix);
 }
 
-Result<std::string, Unfit> decode_and_check(std::string_view encoded,
-                                            std::optional<Unfit> (*check)(std::string_view)) {
+Result<std::string, Unfit> decode_and_check(std::string_view encoded, NameCheck check) {
     auto name = percent_decode(encoded);
     if (!name) return Unfit{"contains a '%' that is not followed by two hexadecimal digits"};
     if (auto unfit = check(*name)) return *std::move(unfit);

@@ -22,6 +22,8 @@ std::optional<Unfit> check_lock_name(std::string_view name);
 std::optional<Unfit> check_key_prefix(std::string_view prefix);
 std::optional<Unfit> check_lock_prefix(std::string_view prefix);
 
+using NameCheck = std::optional<Unfit> (*)(std::string_view name);
+
 // These percent-decode a part of a path and validate it.
 Result<std::string, Unfit> decode_key_name(std::string_view encoded);
 Result<std::string, Unfit> decode_lock_name(std::string_view encoded);

@@ -40,9 +40,11 @@ struct ServerOptions {
     std::size_t header_bytes_max = 16 * 1024;
     std::size_t body_bytes_max = statemachine::value_bytes_max + 16 * 1024;  // And some slack.
     std::size_t connections_max = 40'000;
-    std::size_t handshakes_max = 1'024;      // Under way on one HTTP thread.
-    std::size_t waits_max = 16'384;          // Requests that wait for a lock or a change.
-    std::size_t watches_max = 16'384;        // Event streams.
+    std::size_t handshakes_max = 1'024;  // Under way on one HTTP thread.
+    std::size_t waits_max = 16'384;      // Requests that wait for a lock or a change.
+    std::size_t watches_max = 16'384;    // Event streams.
+    // Operators may exceed each of those two limits by this many.
+    std::size_t operator_reserve = statemachine::Limits{}.operator_reserve;
     std::size_t backups_max = 2;             // Each holds pages of the state that are long changed.
     std::size_t stream_bytes_max = 1 << 20;  // Not yet taken by a watcher, before it is cut.
     // Of all bodies of requests, and of all answers that are not taken yet (api/budget.h).
@@ -73,9 +75,10 @@ struct ServerOptions {
     std::chrono::milliseconds ttl_max{24LL * 3600 * 1000};
     std::chrono::milliseconds lock_delay_max{60'000};
 
-    // Names besides IP addresses and localhost that a Host field may have when the listener is on
-    // loopback: what else comes there was led by a web page (DNS rebinding).
+    // The Host header may name these, an IP address or localhost. Any other name may come from a
+    // web page by DNS rebinding. Listeners on loopback always check this.
     std::vector<std::string> hosts{};
+    bool checks_host_on_every_listener{};
     // The web sites whose pages may read answers and write, each as an Origin field has it: CORS
     // (WHATWG Fetch, section 3.2). None: it is off.
     std::vector<std::string> origins{};

@@ -12,9 +12,9 @@ class Places {
 public:
     explicit Places(std::size_t max) : max_(max) {}
 
-    // Null: all are taken.
-    std::shared_ptr<void> take() {
-        if (taken_->fetch_add(1, std::memory_order_relaxed) >= max_) {
+    // Returns null if all are taken. The caller may exceed the maximum by `reserve`.
+    std::shared_ptr<void> take(std::size_t reserve = 0) {
+        if (taken_->fetch_add(1, std::memory_order_relaxed) >= max_ + reserve) {
             taken_->fetch_sub(1, std::memory_order_relaxed);
             return nullptr;
         }

@@ -29,6 +29,7 @@ constexpr std::array kinds{
     ProblemKind{Code::value_not_json, 400, "value-not-json", "Value is not valid JSON", false},
     ProblemKind{Code::tls_required, 400, "tls-required", "TLS required", false},
     ProblemKind{Code::unauthenticated, 401, "unauthenticated", "Authentication failed", false},
+    ProblemKind{Code::invalid_jwt, 401, "invalid-jwt", "JWT not accepted", false},
     ProblemKind{Code::forbidden, 403, "forbidden", "Permission denied", false},
     ProblemKind{Code::certificate_required, 403, "certificate-required",
                 "Client certificate required", false},
@@ -42,6 +43,7 @@ constexpr std::array kinds{
     ProblemKind{Code::policy_not_found, 404, "policy-not-found", "Policy not found", false},
     ProblemKind{Code::identity_not_found, 404, "identity-not-found", "Identity not found", false},
     ProblemKind{Code::token_not_found, 404, "token-not-found", "Access token not found", false},
+    ProblemKind{Code::issuer_not_found, 404, "issuer-not-found", "Issuer not found", false},
     ProblemKind{Code::method_not_allowed, 405, "method-not-allowed", "Method not allowed", false},
     ProblemKind{Code::request_timeout, 408, "request-timeout", "Request not received in time",
                 true},
@@ -285,6 +287,18 @@ Problem limit(statemachine::LimitReached::What what) {
             return own("idempotency_keys", "idempotency keys");
         case What::own_waits:
             return own("waits", "pending lock requests");
+        case What::own_locks:
+            return own("locks", "held locks");
+        case What::own_lock_bytes:
+            return own("lock_bytes", "the size of the names and metadata of sessions and locks");
+        case What::own_lock_delays:
+            return own("lock_delays", "lock-delays");
+        case What::own_clients:
+            return own("clients", "client IDs of sequenced idempotency keys");
+        case What::own_tokens:
+            return own("tokens", "access tokens");
+        case What::issuers:
+            return problem(Code::limit_reached, "issuers", "issuers");
         case What::sessions:
             return problem(Code::limit_reached, "sessions", "sessions");
         case What::locks:
@@ -328,10 +342,11 @@ Problem too_much(statemachine::TooMuch::What what) {
     using What = statemachine::TooMuch::What;
     switch (what) {
         case What::keys_deleted:
-            return problem(
-                "the request would delete more than " + std::to_string(limits.deleted_at_once) +
-                    " keys; delete them in smaller batches, by longer prefixes or individually",
-                "keys_deleted", limits.deleted_at_once);
+            return problem("the request would delete more than " +
+                               std::to_string(limits.deleted_at_once) +
+                               " keys (a key counts once for every 400 bytes of its name); delete "
+                               "them in smaller batches, by longer prefixes or individually",
+                           "keys_deleted", limits.deleted_at_once);
         case What::bytes_compared:
             return problem(
                 "the values to compare as JSON exceed 4 MiB; compare their revisions instead",
@@ -618,6 +633,19 @@ Problem problem_of(const statemachine::AccessRefused& refused) {
                       "tokens or certificates, or be an administrator"
                     : "the name 'socket' is reserved for administrators who connect "
                       "over the Unix socket");
+        case Reason::no_such_issuer:
+            return {ProblemCode::issuer_not_found, "no such issuer: " + name};
+        case Reason::issuer_changed:
+            return {ProblemCode::rights_changed,
+                    "the issuer was changed while the JWT was being verified; nothing was done"};
+        case Reason::operator_from_claim:
+            return refusal_with("operator-from-claim",
+                                "a name that is built from a claim cannot select an administrator; "
+                                "name the identity in the issuer's rule");
+        case Reason::not_rotatable:
+            return refusal_with("not-rotatable",
+                                "only an access token that the request presents can be rotated, "
+                                "and not a join token or a token from a sign-in");
         case Reason::last_operator:
             break;
     }

@@ -188,6 +188,7 @@ constexpr std::array rows{
     Route(get, "/v1/access/issuers/{name}", get_issuer, operators_only, consumes::nothing)
         .with_parameters(reads),
     Route(put, "/v1/access/issuers/{name}", put_issuer, operators_only, consumes::write)
+        .with_parameters(at_once)
         .with_body()
         .with_conditions(tagged),
     Route(remove, "/v1/access/issuers/{name}", delete_issuer, operators_only, consumes::write)

@@ -124,6 +124,7 @@ void make_room_for_connections(api::ServerOptions& http) {
 }
 
 void allow_own_names(Options& options) {
+    options.http.checks_host_on_every_listener = !options.http.hosts.empty();
     options.http.hosts.push_back(options.listen.host);
     if (options.consul_listen) options.http.hosts.push_back(options.consul_listen->host);
     const auto advertised = parse_client_url(options.advertise);
@@ -376,6 +377,10 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
             return refuse(free.error().what);
         }
     }
+    if (!options.consul_socket.empty()) {
+        if (const auto free = can_listen_at(options.consul_socket); !free)
+            return refuse(free.error().what);
+    }
     auto node = open_node(options, for_peers, **tls_manager);
     if (!node) return refuse(options, node.error());
     auto server = std::make_unique<api::Server>(**node, options.http);
@@ -383,6 +388,9 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     if (!port) return refuse(port.error().what);
     if (options.consul_listen) {
         const auto other = server->listen_as_consul(listeners.back());
+        if (!other) return refuse(other.error().what);
+    } else if (!options.consul_socket.empty()) {
+        const auto other = server->listen_as_consul_at(options.consul_socket);
         if (!other) return refuse(other.error().what);
     }
     const auto socket =
@@ -410,6 +418,8 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     if (options.consul_listen) {
         log::write(log::serving_consul, {{"listen", to_string(*options.consul_listen)}});
         warn_if_unreachable("--consul-listen", *options.consul_listen, listeners.back());
+    } else if (!options.consul_socket.empty()) {
+        log::write(log::serving_consul, {{"listen", "unix:" + options.consul_socket}});
     }
     notify::ready();
 

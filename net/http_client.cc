@@ -37,6 +37,8 @@ using Socket = asio::generic::stream_protocol::socket;
 constexpr std::size_t error_body_max_bytes = 1U << 20;
 // Beast reads only as much as fits into its buffer.
 constexpr std::size_t read_bytes = 64 << 10;
+// The Link header of a page repeats a key prefix and a cursor, which can exceed Beast's 8 KiB.
+constexpr std::uint32_t response_head_bytes_max = 16 * 1024;
 // Beast's limits exclude the lines around chunks, and it buffers a line until it is complete.
 constexpr std::size_t unparsed_bytes_max = 1U << 20;
 // Bytes that the kernel has buffered are sent without any sign of progress, so they are limited.
@@ -264,6 +266,7 @@ private:
             if (parser && Clock::now() >= deadline)
                 return fail(beast::error::timeout, "no response");
             parser.emplace().body_limit(body_limit);
+            parser->header_limit(response_head_bytes_max);
             const auto error = wait(deadline, [&](auto handler) {
                 http::async_read_header(*stream_, buffer_, *parser, std::move(handler));
             });

@@ -10,8 +10,6 @@
 namespace gavel::net {
 namespace {
 
-constexpr mode_t world_writable = 0666;
-
 std::error_code last_error() { return {errno, std::generic_category()}; }
 
 // Returns why the path cannot be used, or an empty string if it is free now.
@@ -44,7 +42,8 @@ Result<int, std::error_code> connect_at(const std::string& path) {
 }
 
 Result<std::unique_ptr<LocalListener>, ConfigError> LocalListener::open(boost::asio::io_context& io,
-                                                                        const std::string& path) {
+                                                                        const std::string& path,
+                                                                        mode_t mode) {
     const auto failure = [&](const std::string& why) {
         return ConfigError{"cannot listen on " + path + ": " + why};
     };
@@ -65,7 +64,7 @@ Result<std::unique_ptr<LocalListener>, ConfigError> LocalListener::open(boost::a
     listener->path_ = path;
     listener->device_ = created.st_dev;
     listener->inode_ = created.st_ino;
-    if (::chmod(path.c_str(), world_writable) != 0) return failure(last_error().message());
+    if (::chmod(path.c_str(), mode) != 0) return failure(last_error().message());
     listener->acceptor_.listen(Acceptor::max_listen_connections, error);
     if (error) return failure(error.message());
     return listener;

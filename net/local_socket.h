@@ -22,16 +22,20 @@ inline constexpr std::size_t socket_path_bytes_max = sizeof(sockaddr_un::sun_pat
 // full.
 Result<int, std::error_code> connect_at(const std::string& path);
 
-// Listens on a Unix socket and owns its file. Every user who can reach its directory may connect.
+// Listens on a Unix socket and owns its file. The mode of that file decides who may connect.
 // It is used only on the thread that runs its io_context.
 class LocalListener {
 public:
     using Acceptor = boost::asio::basic_socket_acceptor<boost::asio::local::stream_protocol,
                                                         boost::asio::io_context::executor_type>;
 
+    static constexpr mode_t all_users = 0666;
+    static constexpr mode_t user_and_group = 0660;
+
     // Replaces a stale socket that a dead process left at `path`, but no other file.
     static Result<std::unique_ptr<LocalListener>, ConfigError> open(boost::asio::io_context& io,
-                                                                    const std::string& path);
+                                                                    const std::string& path,
+                                                                    mode_t mode = all_users);
     ~LocalListener() { remove_file(); }
     LocalListener(const LocalListener&) = delete;
     LocalListener& operator=(const LocalListener&) = delete;

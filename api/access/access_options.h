@@ -12,16 +12,19 @@ namespace gavel::api {
 // One record of the audit log. The views are valid only during the callback, and `target` may
 // contain anything that a client sent.
 struct AuditRecord {
-    std::string_view event{};     // This is "refusal", "operator", "write" or "anonymous".
+    // This is "refusal", "operator", "write", "sign-in" or "anonymous".
+    std::string_view event{};
     std::string_view identity{};  // This is empty if the credentials were invalid.
     std::string_view proof{};
     std::string_view address{};
     std::string_view request_id{};
     std::string_view method{};
     std::string_view target{};
-    std::string_view subject{};  // This names the keys and locks of a write, or what it created.
+    // This names the keys and locks of a write, what it created, or the subject of a JWT.
+    std::string_view subject{};
     unsigned status{};
     std::string_view reason{};  // This says why the request was denied.
+    std::string_view issuer{};  // Only a sign-in has this.
 };
 
 // The access settings that are local to one member. The callbacks run on HTTP threads and must not

@@ -13,13 +13,15 @@ namespace gavel::api {
 std::string_view audit_event_of(const Call& call) {
     if (call.auth.route == nullptr) return {};
     const Route& route = *call.auth.route;
+    if (route.handle == sign_in) return "sign-in";
     const bool writes = route.method != Method::get && !is_keep_alive(route);
     if (!writes && route.handle != get_backup) return {};
     const AuthContext& auth = call.auth;
     if (auth.principal.rights == nullptr) return {};
-    // Membership changes, backups and forced releases count as operator actions for every caller.
-    const bool is_privileged =
-        route.right.realm == statemachine::Realm::members || !writes || is_forced_release(call);
+    // Membership changes, backups, forced releases and token rotations count as operator actions
+    // for every caller.
+    const bool is_privileged = route.right.realm == statemachine::Realm::members || !writes ||
+                               is_forced_release(call) || route.handle == rotate_token;
     if (route.handle == enable_access ||
         (auth.is_enforced && (auth.principal.rights->is_operator() || is_privileged))) {
         return "operator";
@@ -62,6 +64,8 @@ void ConnectionAuditor::record(const Call& call, unsigned status) {
     if (!auth.denial_reason.empty()) {
         rate_limiter.refusals.fetch_add(1, std::memory_order_relaxed);
         audit(call, "refusal", status);
+    } else if (auth.route != nullptr && auth.route->handle == sign_in) {
+        if (auth.signed_in) audit(call, "sign-in", status);
     } else if (const auto event = audit_event_of(call); !event.empty()) {
         // Any client can send malformed requests, and their records would bury those of real
         // changes.
@@ -128,17 +132,27 @@ void ConnectionAuditor::audit(const Call& call, std::string_view event, unsigned
     const std::string_view identity = auth.principal.rights == nullptr ? std::string_view()
                                       : is_first_operator              ? statemachine::socket_name
                                                           : auth.principal.rights->identity().name;
-    write({.event = event,
-           .identity = identity,
-           .proof = is_first_operator ? statemachine::socket_name : proof,
-           .address = event == "anonymous" ? anonymous_address_ : client_address(call),
-           .request_id = call.request_id,
-           .method = to_string(call.request.method),
-           .target =
-               call.speaks_consul ? consul::redact_token(call.request.target) : call.request.target,
-           .subject = auth.subject,
-           .status = status,
-           .reason = auth.denial_reason});
+    const std::string target =
+        call.speaks_consul ? consul::redact_token(call.request.target) : call.request.target;
+    const std::string address = event == "anonymous" ? anonymous_address_ : client_address(call);
+    if (is_first_operator) proof = statemachine::socket_name;
+    AuditRecord record{.event = event,
+                       .identity = identity,
+                       .proof = proof,
+                       .address = address,
+                       .request_id = call.request_id,
+                       .method = to_string(call.request.method),
+                       .target = target,
+                       .subject = auth.subject,
+                       .status = status,
+                       .reason = auth.denial_reason};
+    if (auth.signed_in) {
+        record.identity = auth.signed_in->identity;
+        record.proof = "jwt";
+        record.issuer = auth.signed_in->issuer;
+        record.subject = auth.signed_in->subject;
+    }
+    write(record);
 }
 
 }  // namespace gavel::api

@@ -96,12 +96,14 @@ bool has_same_credentials(const Request& request, const TransportCredentials& tr
 
 Principal identify(const statemachine::AccessState& access_state, const Credentials& credentials) {
     statemachine::Caller caller;
+    statemachine::Ptr<statemachine::AccessToken> sign_in_token;
     if (access_state.is_on() && credentials.has_authorization) {
         const auto known = credentials.token ? access_state.tokens.find(credentials.token->id)
                                              : access_state.tokens.end();
         if (known != access_state.tokens.end() &&
             credentials.token->has_digest(known->second->digest)) {
             caller = {.by = statemachine::Caller::By::token, .token = known->first};
+            if (known->second->origin) sign_in_token = known->second;
         } else if (access_state.is_narrowed()) {
             return {};
         }
@@ -110,12 +112,16 @@ Principal identify(const statemachine::AccessState& access_state, const Credenti
         caller = caller_from_transport(access_state, credentials.transport);
     }
     auto rights = access_state.rights_of(caller);
-    return {std::move(caller), std::move(rights)};
+    return {std::move(caller), std::move(rights), std::move(sign_in_token)};
 }
 
 std::string describe_credential(const Principal& principal) {
     const statemachine::Caller& caller = principal.caller;
     using By = statemachine::Caller::By;
+    if (const auto& token = principal.sign_in_token; token != nullptr && token->origin) {
+        return "token " + hex(token->id) + " (issuer " + token->origin->issuer + ", subject " +
+               token->origin->subject + ')';
+    }
     if (caller.by == By::token) return "token " + hex(caller.token);
     if (caller.by == By::certificate) {
         const auto name =
@@ -143,6 +149,10 @@ void AuthContext::set_rights(statemachine::Ptr<statemachine::Rights> rights) {
 
 bool AuthContext::is_unprivileged() const {
     return is_enforced && has_no_access(principal.rights.get());
+}
+
+bool AuthContext::has_reserve() const {
+    return is_enforced && principal.rights != nullptr && principal.rights->is_operator();
 }
 
 std::optional<Problem> check_access(

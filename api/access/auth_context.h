@@ -39,10 +39,20 @@ bool has_same_credentials(const Request& request, const TransportCredentials& tr
 struct Principal {
     statemachine::Caller caller{};
     statemachine::Ptr<statemachine::Rights> rights{};  // This is null if the token is invalid.
+    // This is the caller's token if it was issued for a JWT.
+    statemachine::Ptr<statemachine::AccessToken> sign_in_token{};
 };
 Principal identify(const statemachine::AccessState& access_state, const Credentials& credentials);
 
-// Returns "token 4f…", "certificate cn:alice", "socket" or "none".
+// Says for which identity and JWT a sign-in has issued a token.
+struct SignedIn {
+    std::string identity{};
+    std::string issuer{};
+    std::string subject{};
+};
+
+// Returns "token 4f…", "token 4f… (issuer ci, subject job-7)", "certificate cn:alice", "socket" or
+// "none".
 std::string describe_credential(const Principal& principal);
 // Returns whether the caller is unauthenticated and has no rights.
 bool has_no_access(const statemachine::Rights* rights);
@@ -79,6 +89,7 @@ struct AuthContext {
     std::function<void(const Problem&)> on_denied{};
     std::string subject{};        // This becomes AuditRecord::subject.
     std::string denial_reason{};  // This is set if the request was denied because of its caller.
+    std::optional<SignedIn> signed_in{};  // A successful sign-in sets this for the audit log.
 
     bool is_identified_by(const statemachine::Ptr<statemachine::AccessState>& other) const {
         return !access_state.owner_before(other) && !other.owner_before(access_state);
@@ -90,6 +101,8 @@ struct AuthContext {
     void set_rights(statemachine::Ptr<statemachine::Rights> rights);
     // A caller without any access must not learn the revision or the leader.
     bool is_unprivileged() const;
+    // Operators may exceed the limits that all callers of a member share.
+    bool has_reserve() const;
 };
 
 // Returns the error if the access state denies the request. Any thread may call this.

@@ -7,6 +7,7 @@
 #include "api/access/audit.h"
 #include "api/access/auth_refresh.h"
 #include "api/access/rate_limiter.h"
+#include "api/access/request_slots.h"
 #include "api/resources/resources.h"
 #include "api/route.h"
 #include "statemachine/access/required_permissions.h"
@@ -68,22 +69,10 @@ void record_token_use(Call& call) {
     });
 }
 
-bool is_stream_or_poll(const Call& call, const Route& route) {
-    if (route.stream != Route::Stream::when_it_waits) return route.stream == Route::Stream::always;
-    return call.speaks_consul ? call.asks_to_wait : call.parameters.find("wait") != nullptr;
-}
-
-Problem identity_limit_error(const statemachine::Identity& identity, std::uint64_t maximum,
-                             std::string_view unit, std::string_view limit) {
-    return {ProblemCode::limit_reached,
-            identity.name + " is limited to " + std::to_string(maximum) + ' ' + std::string(unit) +
-                " on each member; nothing was done",
-            R"(,"limit":"identity_)" + std::string(limit) + '"'};
-}
-
-Problem rate_limit_error(const statemachine::Identity& identity) {
+Problem rate_limit_error(const statemachine::Rights& rights) {
     // Released versions of `gavel import` match on "requests a second".
-    return identity_limit_error(identity, identity.allowance.rate, "requests a second", "rate");
+    return identity_limit_error(rights.identity().name, rights.allowance().rate,
+                                "requests a second", "rate");
 }
 
 // Returns whether a release, or the end of a session, would change anything.
@@ -105,18 +94,36 @@ bool has_something_to_free(const statemachine::Machine& state,
 }
 
 std::optional<Problem> apply_limits(Call& call, const Route& route) {
-    const statemachine::Identity& identity = call.auth.principal.rights->identity();
-    RateLimiter& rate_limiter = call.services.rate_limiter;
+    const statemachine::Rights& rights = *call.auth.principal.rights;
+    const std::uint64_t rate = rights.allowance().rate;
     // Operator routes are exempt, so that an operator can always raise its own limits.
-    const bool has_rate = identity.allowance.rate != 0 &&
-                          route.right.kind != statemachine::Permission::Kind::operators;
-    if (has_rate && !rate_limiter.try_acquire_request(identity, std::chrono::steady_clock::now())) {
-        return rate_limit_error(identity);
+    const bool has_rate =
+        rate != 0 && route.right.kind != statemachine::Permission::Kind::operators;
+    if (has_rate && !call.services.rate_limiter.try_acquire_request(
+                        rights.id(), rate, std::chrono::steady_clock::now())) {
+        return rate_limit_error(rights);
     }
-    if (!is_stream_or_poll(call, route)) return std::nullopt;
-    call.auth.stream_slot = rate_limiter.try_acquire_stream(identity);
-    if (call.auth.stream_slot != nullptr) return std::nullopt;
-    return identity_limit_error(identity, identity.allowance.streams, "watches", "streams");
+    return count_stream(call);
+}
+
+void run_if_auditable(const CallPtr& call, const Route& route, RouteRunner run) {
+    const auto& audit_failed = call->services.options.access.audit_stops_service;
+    if (audit_failed && !audit_event_of(*call).empty() && audit_failed()) {
+        // The record of this denial detects when the audit log is writable again.
+        return deny_request(call, {ProblemCode::audit_failed,
+                                   "this member cannot write to its audit log; nothing was done"});
+    }
+    run(call, route);
+}
+
+// A client that signs in may still send its expired token. The header is removed as well, because
+// the connection's next request reuses these credentials if its header is the same.
+void discard_credentials(Call& call) {
+    std::erase_if(call.request.headers,
+                  [](const Header& field) { return field.name == "authorization"; });
+    call.auth.credentials = {};
+    call.auth.access_state.reset();
+    identify_caller(call);
 }
 
 // Applies the caller's limits to an authorised request, and runs the handler.
@@ -132,13 +139,7 @@ void run_within_limits(const CallPtr& call, const Route& route, RouteRunner run)
     if (auth.is_enforced) {
         if (const auto problem = apply_limits(*call, route)) return deny_request(call, *problem);
     }
-    const auto& audit_failed = call->services.options.access.audit_stops_service;
-    if (audit_failed && !audit_event_of(*call).empty() && audit_failed()) {
-        // The record of this denial detects when the audit log is writable again.
-        return deny_request(call, {ProblemCode::audit_failed,
-                                   "this member cannot write to its audit log; nothing was done"});
-    }
-    run(call, route);
+    run_if_auditable(call, route, run);
 }
 
 // Adds the rights that the route requires. Returns false if the request is public.
@@ -197,6 +198,10 @@ void identify_caller(Call& call) {
 }
 
 void admit_request(const CallPtr& call, const Route& route, RouteRunner run) {
+    if (route.handle == sign_in) {
+        discard_credentials(*call);
+        return run_if_auditable(call, route, run);
+    }
     if (!add_route_needs(*call, route)) return run(call, route);
     const AuthContext& auth = call->auth;
     const bool is_by_socket = auth.principal.caller.by == statemachine::Caller::By::socket;
@@ -262,8 +267,7 @@ void recheck_command(const CallPtr& call, const statemachine::Command& command,
                 if (denied) return deny_request(current, problem_of(*current, *denied));
                 // Without this check, releases that change nothing could fill the log at any rate.
                 if (auth.exceeds_rate && !frees && auth.principal.rights != nullptr) {
-                    return deny_request(current,
-                                        rate_limit_error(auth.principal.rights->identity()));
+                    return deny_request(current, rate_limit_error(*auth.principal.rights));
                 }
                 auth.is_authorised = true;
                 then(current);

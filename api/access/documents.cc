@@ -1,7 +1,6 @@
 #include "api/access/documents.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 #include <vector>
 
@@ -15,16 +14,7 @@
 namespace gavel::api {
 namespace {
 
-using statemachine::Allowance;
 using statemachine::Realm;
-
-constexpr std::uint64_t allowance_max = 1'000'000'000;
-constexpr std::array<std::pair<std::string_view, std::uint64_t Allowance::*>, 5> allowance_fields{
-    {{"rate", &Allowance::rate},
-     {"sessions", &Allowance::sessions},
-     {"idempotency_keys", &Allowance::idempotency_keys},
-     {"waits", &Allowance::waits},
-     {"streams", &Allowance::streams}}};
 
 Result<std::vector<JsonField>, Problem> parse_elements(const JsonField& field, std::size_t limit) {
     if (field.kind != JsonField::Kind::array) return bad_field(field.name, "must be an array");
@@ -60,13 +50,15 @@ std::optional<Unfit> check_certificate_name(std::string& name) {
     return Unfit{"each entry must have the form uri:URI, dns:NAME or cn:NAME"};
 }
 
-std::optional<Unfit> check_rule_name(std::string_view name) {
+std::optional<Unfit> check_rule_name(Realm realm, std::string_view name) {
     if (name.empty()) return std::nullopt;
     if (name.ends_with('*'))
         return Unfit{
             R"(wildcards are not supported; "app/" covers everything under app, and "" covers everything)"};
-    if (auto invalid = check_prefix(name)) return invalid;
-    return check_name(name.substr(0, name.size() - (name.ends_with('/') ? 1 : 0)));
+    const bool is_key = realm == Realm::config;
+    if (auto invalid = is_key ? check_key_prefix(name) : check_lock_prefix(name)) return invalid;
+    if (name.ends_with('/')) name.remove_suffix(1);
+    return is_key ? check_key_name(name) : check_lock_name(name);
 }
 
 std::optional<Problem> add_verb(const JsonField& verb_name, statemachine::Rule& rule) {
@@ -101,9 +93,10 @@ Result<statemachine::Rule, Problem> parse_rule(const JsonField& element) {
         return rule;
     }
     if (fields->size() != 2 || allowed.name != "allow") return malformed;
-    if (const auto invalid = check_rule_name(target.text))
+    if (const auto invalid = check_rule_name(rule.realm, target.text))
         return bad_field(target.name, invalid->why);
     rule.name = target.text;
+    rule.is_template = rule.name.find("${identity}") != std::string::npos;
     const auto verb_names = parse_elements(allowed, 16);
     if (!verb_names) return verb_names.error();
     for (const JsonField& verb_name : *verb_names) {
@@ -115,28 +108,6 @@ Result<statemachine::Rule, Problem> parse_rule(const JsonField& element) {
                          R"(a backup contains all data, so the verb backup requires "config": "")");
     }
     return rule;
-}
-
-std::optional<Problem> parse_allowance(const JsonField& field, Allowance& allowance) {
-    static_assert(fields_of<Allowance> == allowance_fields.size());
-    const auto limits = parse_json_object(field.raw);
-    if (!limits) return bad_field("limits", "must be an object");
-    for (const JsonField& limit : *limits) {
-        const auto* known = std::ranges::find_if(
-            allowance_fields, [&](const auto& entry) { return entry.first == limit.name; });
-        if (known == allowance_fields.end()) {
-            return bad_field(
-                limit.name,
-                "unknown limit; valid limits: rate, sessions, idempotency_keys, waits, streams");
-        }
-        const auto number = parse_number(limit.raw);
-        if (!number || *number == 0 || *number > allowance_max) {
-            return bad_field(limit.name,
-                             "must be an integer from 1 to " + std::to_string(allowance_max));
-        }
-        allowance.*known->second = *number;
-    }
-    return std::nullopt;
 }
 
 // Omits the name and the revision, so that a client can send back a document that it has read.
@@ -171,7 +142,7 @@ std::optional<Unfit> check_access_name(std::string_view name) {
 }
 
 Result<statemachine::Policy, Problem> parse_policy(const std::string& name, std::string_view body) {
-    static_assert(fields_of<statemachine::Policy> == 4);
+    static_assert(fields_of<statemachine::Policy> == 5);
     const auto fields = parse_writable_fields(name, body);
     if (!fields) return fields.error();
     statemachine::Policy policy{.name = name};
@@ -182,8 +153,12 @@ Result<statemachine::Policy, Problem> parse_policy(const std::string& name, std:
             policy.is_operator = field.raw == "true";
             continue;
         }
+        if (field.name == "limits") {
+            if (auto problem = parse_allowance(field, policy.allowance)) return *std::move(problem);
+            continue;
+        }
         if (field.name != "rules")
-            return bad_field(field.name, "unknown field; valid fields: rules, operator");
+            return bad_field(field.name, "unknown field; valid fields: rules, operator, limits");
         const auto elements = parse_elements(field, statemachine::rules_per_policy_max);
         if (!elements) return elements.error();
         for (const JsonField& element : *elements) {
@@ -211,7 +186,7 @@ Result<statemachine::Identity, Problem> parse_identity(const std::string& name,
                                         : parse_unique_strings(field, check_certificate_name);
             if (!strings) return strings.error();
             (are_policies ? identity.policies : identity.certificates) = *std::move(strings);
-        } else {
+        } else if (field.name != "effective_limits" && field.name != "usage") {
             return bad_field(field.name,
                              "unknown field; valid fields: policies, certificates, limits");
         }
@@ -236,16 +211,19 @@ void write_document(JsonWriter& json, const statemachine::Policy& policy) {
         .key("rules")
         .open('[');
     for (const auto& rule : policy.rules) write_rule(json, rule);
-    json.close(']').number("revision", policy.revision).close('}');
+    json.close(']');
+    if (policy.allowance != statemachine::Allowance{})
+        write_allowance(json.key("limits"), policy.allowance);
+    json.number("revision", policy.revision).close('}');
 }
 
-void write_document(JsonWriter& json, const statemachine::Identity& identity) {
+void write_document(JsonWriter& json, const Services& services, const IdentityAccount& account) {
+    const statemachine::Identity& identity = account.rights->identity();
     json.open('{').text("name", identity.name).texts("policies", identity.policies);
-    json.texts("certificates", identity.certificates).key("limits").open('{');
-    for (const auto& [name, limit] : allowance_fields) {
-        if (identity.allowance.*limit != 0) json.number(name, identity.allowance.*limit);
-    }
-    json.close('}').number("revision", identity.revision).close('}');
+    json.texts("certificates", identity.certificates);
+    write_allowance(json.key("limits"), identity.allowance);
+    write_account(json, services, account);
+    json.number("revision", identity.revision).close('}');
 }
 
 }  // namespace gavel::api

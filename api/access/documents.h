@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "api/access/identity_limits.h"
 #include "api/json/json.h"
 #include "api/problem.h"
 #include "base/result.h"
@@ -22,6 +23,6 @@ Result<statemachine::Identity, Problem> parse_identity(const std::string& name,
 
 void write_rule(JsonWriter& json, const statemachine::Rule& rule);
 void write_document(JsonWriter& json, const statemachine::Policy& policy);
-void write_document(JsonWriter& json, const statemachine::Identity& identity);
+void write_document(JsonWriter& json, const Services& services, const IdentityAccount& account);
 
 }  // namespace gavel::api

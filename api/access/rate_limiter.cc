@@ -5,32 +5,19 @@
 
 namespace gavel::api {
 
-bool RateLimiter::try_acquire_request(const statemachine::Identity& identity, Time now) {
+bool RateLimiter::try_acquire_request(statemachine::IdentityId identity, std::uint64_t rate,
+                                      Time now) {
     constexpr std::chrono::nanoseconds second = std::chrono::seconds(1);
     const std::lock_guard lock(mutex_);
     if (now - swept_at_ > std::chrono::minutes(1)) {
         swept_at_ = now;
         std::erase_if(refilled_at_, [now](const auto& entry) { return entry.second < now; });
     }
-    Time& refilled_at = refilled_at_[identity.id];
-    const Time next =
-        std::max(refilled_at, now) + second / static_cast<std::int64_t>(identity.allowance.rate);
+    Time& refilled_at = refilled_at_[identity];
+    const Time next = std::max(refilled_at, now) + second / static_cast<std::int64_t>(rate);
     if (next > now + second) return false;
     refilled_at = next;
     return true;
-}
-
-std::shared_ptr<void> RateLimiter::try_acquire_stream(const statemachine::Identity& identity) {
-    {
-        const std::lock_guard lock(streams_->mutex);
-        std::uint64_t& open = streams_->open[identity.id];
-        if (identity.allowance.streams != 0 && open >= identity.allowance.streams) return nullptr;
-        ++open;
-    }
-    return {streams_.get(), [streams = streams_, id = identity.id](void*) {
-                const std::lock_guard lock(streams->mutex);
-                if (--streams->open[id] == 0) streams->open.erase(id);
-            }};
 }
 
 bool RateLimiter::record_token_use(statemachine::TokenId token, Time now) {

@@ -4,12 +4,12 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <mutex>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "api/access/identity_slots.h"
 #include "statemachine/access/records.h"
 
 namespace gavel::api {
@@ -24,9 +24,7 @@ public:
     static constexpr std::size_t anonymous_max = 256;
 
     // Returns false if the identity exceeds its rate. A burst of one second's requests is allowed.
-    bool try_acquire_request(const statemachine::Identity& identity, Time now);
-    // Returns a slot to hold while the stream is open, or null if the identity is at its limit.
-    std::shared_ptr<void> try_acquire_stream(const statemachine::Identity& identity);
+    bool try_acquire_request(statemachine::IdentityId identity, std::uint64_t rate, Time now);
 
     // Returns true if this use starts a new batch, which the caller must soon collect with
     // take_token_uses().
@@ -37,23 +35,18 @@ public:
     bool record_anonymous(const std::string& address, Time now);
     std::vector<std::string> anonymous_addresses(Time now);
 
+    IdentitySlots streams{};
+    IdentitySlots lock_requests{};
     std::atomic<std::uint64_t> anonymous_requests{};
     std::atomic<std::uint64_t> refusals{};
 
 private:
-    // The slots share ownership of this, because a late callback may hold one after the server is
-    // gone.
-    struct Streams {
-        std::mutex mutex{};
-        std::map<statemachine::IdentityId, std::uint64_t> open{};
-    };
     void expire_anonymous(Time now);
 
     std::mutex mutex_;
     // For each identity, this is the time at which its token bucket is full again.
     std::map<statemachine::IdentityId, Time> refilled_at_;
     Time swept_at_{};
-    std::shared_ptr<Streams> streams_ = std::make_shared<Streams>();
     std::set<statemachine::TokenId> recorded_tokens_;
     Time recorded_since_{};
     std::vector<statemachine::TokenId> pending_uses_;

@@ -5,6 +5,7 @@
 
 #include "api/access/authorisation.h"
 #include "api/access/documents.h"
+#include "api/access/identity_limits.h"
 #include "api/access/permission_names.h"
 #include "api/access_alarms.h"
 #include "api/resources/resources.h"
@@ -47,7 +48,9 @@ Result<PermissionQuery, Problem> parse_permission_query(const Call& call) {
     }
     const auto* given = call.parameters.find("name");
     const std::string name = given != nullptr ? *given : "";
-    if (const auto invalid = check_prefix(name)) return bad_parameter("name", invalid->why);
+    const NameCheck check =
+        *realm == statemachine::Realm::config ? check_key_prefix : check_lock_prefix;
+    if (const auto invalid = check(name)) return bad_parameter("name", invalid->why);
     const bool is_prefix = name.empty() || name.ends_with('/') ||
                            verbs == statemachine::verb::quota ||
                            verbs == statemachine::verb::schema;
@@ -96,8 +99,12 @@ Response permission_response(const Call& call, const PermissionQuery& question,
 
 void get_access(const CallPtr& call) {
     read(
-        call, [](const statemachine::Machine& state) { return state.access(); },
-        [](const Call& back, const statemachine::Ptr<statemachine::AccessState>& access_state) {
+        call,
+        [call](const statemachine::Machine& state) {
+            return std::pair(state.access(), account_of(state, rights_in(state, call->auth)));
+        },
+        [](const Call& back, const auto& found) {
+            const auto& [access_state, account] = found;
             const Principal who = identify(*access_state, back.auth.credentials);
             const auto& rights = who.rights;
             JsonWriter json;
@@ -107,6 +114,9 @@ void get_access(const CallPtr& call) {
             json.text("identity", rights->identity().name).text("proof", describe_credential(who));
             json.flag("operator", access_state->is_on() && rights->is_operator());
             json.texts("policies", rights->identity().policies);
+            // The use of `anonymous` would show other clients' activity to a caller without rights.
+            if (access_state->is_on() && !has_no_access(rights.get()))
+                write_account(json, back.services, account);
             return json_response(200, json.close('}').take());
         });
 }

@@ -2,6 +2,7 @@
 
 #include <ctime>
 #include "api/access/authorisation.h"
+#include "api/access/request_slots.h"
 #include "api/metrics.h"
 #include "api/resources/resources.h"
 
@@ -113,11 +114,9 @@ void get_backup(const CallPtr& call) {
                          back->respond(head());
                      });
     }
-    auto place = call->services.backups.take();
-    if (place == nullptr) {
-        return respond(call, {ProblemCode::overloaded,
-                              "too many backups are in progress on this member; retry later"});
-    }
+    auto slot = take_slot(*call);
+    if (!slot) return respond(call, slot.error());
+    RequestSlot place = *std::move(slot);
     if (!needs_read) return copy(call, 0, options->timeout, std::move(place));
     query(call, *options, applied_of,
           [place, timeout = options->timeout](const CallPtr& back, statemachine::Revision applied,

@@ -114,7 +114,7 @@ void list_folder(const CallPtr& call) {
         return respond(call, bad_parameter("delimiter", "must be / or omitted"));
     if (call->parameters.find("revision") != nullptr)
         return respond(call, bad_parameter("revision", "cannot be combined with delimiter"));
-    const auto prefix = prefix_of(*call);
+    const auto prefix = prefix_of(*call, check_key_prefix);
     if (!prefix) return respond(call, prefix.error());
     const auto page = page_of_names(*call, *prefix);
     if (!page) return respond(call, page.error());

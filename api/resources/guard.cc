@@ -60,7 +60,7 @@ Result<statemachine::Guard, Unfit> parse_guard(std::string_view text) {
     if (!std::ranges::all_of(encoded, stands_for_itself)) {
         return Unfit{"the lock name contains a character that must be percent-encoded"};
     }
-    auto name = decode_name(encoded);
+    auto name = decode_lock_name(encoded);
     if (!name) return Unfit{"the lock name " + name.error().why};
 
     statemachine::Guard guard{.lock = *std::move(name)};

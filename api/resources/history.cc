@@ -226,7 +226,7 @@ void compare(const CallPtr& call, const std::string& key) {
 Result<std::string, Problem> key_of_history(const Call& call) {
     const auto* key = call.parameters.find("key");
     if (key == nullptr) return bad_parameter("key", "is required");
-    if (const auto unfit = check_name(*key)) return bad_parameter("key", unfit->why);
+    if (const auto unfit = check_key_name(*key)) return bad_parameter("key", unfit->why);
     return *key;
 }
 

@@ -1,8 +1,11 @@
 // These handlers manage identities and policies.
 
+#include <optional>
 #include <utility>
+#include <vector>
 
 #include "api/access/documents.h"
+#include "api/access/mistaken_names.h"
 #include "api/access/permission_names.h"
 #include "api/etag.h"
 #include "api/resources/access_change.h"
@@ -11,8 +14,8 @@
 namespace gavel::api {
 namespace {
 
-template <class T>
-using AccessTable = statemachine::AccessState::ByName<T> statemachine::AccessState::*;
+using statemachine::AccessRefused;
+using statemachine::Machine;
 
 bool validate_access_name(const CallPtr& call) {
     const auto invalid = check_access_name(call->name);
@@ -20,18 +23,47 @@ bool validate_access_name(const CallPtr& call) {
     return !invalid;
 }
 
-template <class T>
-void list_documents(const CallPtr& call, AccessTable<T> table, std::string_view field) {
+// Returns nothing if it has responded with an error.
+std::optional<Page> page_of_documents(const CallPtr& call) {
     const auto paging = page(*call);
-    if (!paging) return respond(call, paging.error());
-    if (!paging->after.empty() && check_access_name(paging->after))
-        return respond(call, foreign_cursor());
+    if (paging && (paging->after.empty() || !check_access_name(paging->after))) return *paging;
+    respond(call, paging ? foreign_cursor() : paging.error());
+    return std::nullopt;
+}
+
+Response tagged_document_response(JsonWriter& json, statemachine::Revision revision) {
+    auto response = json_response(200, json.take());
+    response.add("ETag", etag(revision));
+    return response;
+}
+
+struct IdentityPage {
+    std::vector<IdentityAccount> accounts{};
+    std::size_t bytes() const { return accounts.size() * 2 * item_bytes; }
+};
+
+// Returns one more account than the page has room for, if there is another.
+std::vector<IdentityAccount> accounts_on_page(const Machine& state, const Page& paging) {
+    const statemachine::AccessState& access_state = *state.access();
+    std::vector<IdentityAccount> accounts;
+    for (auto at = access_state.identities.upper_bound(paging.after);
+         at != access_state.identities.end() && accounts.size() <= paging.limit; ++at) {
+        accounts.push_back(account_of(state, access_state.rights_of(at->second->id)));
+    }
+    return accounts;
+}
+
+}  // namespace
+
+void list_policies(const CallPtr& call) {
+    const auto paging = page_of_documents(call);
+    if (!paging) return;
     read(
-        call, [](const statemachine::Machine& state) { return state.access(); },
-        [table, field, paging = *paging](const Call& back, const auto& access_state) {
-            const auto& all = (*access_state).*table;
+        call, [](const Machine& state) { return state.access(); },
+        [paging = *paging](const Call& back, const auto& access_state) {
+            const auto& all = access_state->policies;
             JsonWriter json;
-            json.open('{').number("revision", back.revision).key(field).open('[');
+            json.open('{').number("revision", back.revision).key("policies").open('[');
             auto at = all.upper_bound(paging.after);
             for (std::size_t count = 0;
                  at != all.end() && count < paging.limit && json.size() < page_bytes_max;
@@ -42,41 +74,28 @@ void list_documents(const CallPtr& call, AccessTable<T> table, std::string_view 
         });
 }
 
-template <class T>
-void get_document(const CallPtr& call, AccessTable<T> table,
-                  statemachine::AccessRefused::Reason missing) {
+void get_policy(const CallPtr& call) {
     if (!validate_access_name(call)) return;
     read(
-        call, [](const statemachine::Machine& state) { return state.access(); },
-        [table, missing](const Call& back, const auto& access_state) {
-            const auto found = ((*access_state).*table).find(back.name);
-            if (found == ((*access_state).*table).end()) {
+        call, [](const Machine& state) { return state.access(); },
+        [](const Call& back, const auto& access_state) {
+            const auto found = access_state->policies.find(back.name);
+            if (found == access_state->policies.end())
                 return problem_response(
-                    back, problem_of(statemachine::AccessRefused{missing, back.name}));
-            }
+                    back,
+                    problem_of(AccessRefused{AccessRefused::Reason::no_such_policy, back.name}));
             JsonWriter json;
             write_document(json, *found->second);
-            auto response = json_response(200, json.take());
-            response.add("ETag", etag(found->second->revision));
-            return response;
+            return tagged_document_response(json, found->second->revision);
         });
-}
-
-}  // namespace
-
-void list_policies(const CallPtr& call) {
-    list_documents(call, &statemachine::AccessState::policies, "policies");
-}
-
-void get_policy(const CallPtr& call) {
-    get_document(call, &statemachine::AccessState::policies,
-                 statemachine::AccessRefused::Reason::no_such_policy);
 }
 
 void set_policy(const CallPtr& call) {
     if (!validate_access_name(call)) return;
     auto policy = parse_policy(call->name, call->request.body);
     if (!policy) return respond(call, policy.error());
+    if (const auto problem = reject_mistaken_names(*policy, *call->services.gateway.access()))
+        return respond(call, *problem);
     change_access(call, statemachine::SetPolicy{*std::move(policy)});
 }
 
@@ -85,18 +104,54 @@ void remove_policy(const CallPtr& call) {
 }
 
 void list_identities(const CallPtr& call) {
-    list_documents(call, &statemachine::AccessState::identities, "identities");
+    const auto paging = page_of_documents(call);
+    if (!paging) return;
+    read(
+        call,
+        [paging = *paging](const Machine& state) {
+            return IdentityPage{accounts_on_page(state, paging)};
+        },
+        [limit = paging->limit](const Call& back, const IdentityPage& found) {
+            const auto& accounts = found.accounts;
+            JsonWriter json;
+            json.open('{').number("revision", back.revision).key("identities").open('[');
+            std::size_t count = 0;
+            for (; count < accounts.size() && count < limit && json.size() < page_bytes_max;
+                 ++count)
+                write_document(json, back.services, accounts[count]);
+            return end_page(
+                json, back,
+                count == accounts.size() ? "" : accounts[count - 1].rights->identity().name);
+        });
 }
 
 void get_identity(const CallPtr& call) {
-    get_document(call, &statemachine::AccessState::identities,
-                 statemachine::AccessRefused::Reason::no_such_identity);
+    if (!validate_access_name(call)) return;
+    read(
+        call,
+        [name = call->name](const Machine& state) {
+            const statemachine::AccessState& access_state = *state.access();
+            const auto found = access_state.identities.find(name);
+            if (found == access_state.identities.end()) return IdentityAccount{};
+            return account_of(state, access_state.rights_of(found->second->id));
+        },
+        [](const Call& back, const IdentityAccount& account) {
+            if (account.rights == nullptr)
+                return problem_response(
+                    back,
+                    problem_of(AccessRefused{AccessRefused::Reason::no_such_identity, back.name}));
+            JsonWriter json;
+            write_document(json, back.services, account);
+            return tagged_document_response(json, account.rights->identity().revision);
+        });
 }
 
 void set_identity(const CallPtr& call) {
     if (!validate_access_name(call)) return;
     auto identity = parse_identity(call->name, call->request.body);
     if (!identity) return respond(call, identity.error());
+    if (const auto problem = reject_mistaken_names(*identity, *call->services.gateway.access()))
+        return respond(call, *problem);
     change_access(call, statemachine::SetIdentity{*std::move(identity)});
 }
 

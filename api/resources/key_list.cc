@@ -37,7 +37,7 @@ struct Listed {
 };
 
 Result<ListAsked, Problem> parse_list(const Call& call) {
-    auto prefix = prefix_of(call);
+    auto prefix = prefix_of(call, check_key_prefix);
     if (!prefix) return prefix.error();
     auto page = page_at(call, *prefix);
     if (!page) return page.error();

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/access/request_slots.h"
 #include "api/durations.h"
 #include "api/json/json.h"
 #include "api/names.h"
@@ -191,7 +192,7 @@ Result<Wanted, Problem> parse_wanted(const Call& call, const JsonField& element)
             return bad_field(field.name, "unknown field; valid fields: name, mode, limit");
         }
         if (field.kind != JsonField::Kind::text) return bad_field("name", "must be a string");
-        if (const auto unfit = check_name(field.text)) {
+        if (const auto unfit = check_lock_name(field.text)) {
             return Problem{ProblemCode::bad_name, "lock name: " + unfit->why};
         }
         wish.name = field.text;
@@ -272,12 +273,9 @@ void answer_acquire(const CallPtr& call, Command command, WriteWhat write_what) 
     static_assert(fields_of<statemachine::LockGranted> == 4);
     if (command.wait > 0) {
         call->asks_to_wait = true;
-        call->waiting = call->services.waits.take();
-        if (call->waiting == nullptr) {
-            return respond(call, {ProblemCode::overloaded,
-                                  "too many requests are waiting on this member; retry later or "
-                                  "use another member"});
-        }
+        auto slot = take_slot(*call);
+        if (!slot) return respond(call, slot.error());
+        call->waiting = *std::move(slot);
     }
     const auto session = command.session;
     execute(call, std::move(command),

@@ -311,7 +311,7 @@ void explain_lock(const CallPtr& call) {
 }
 
 void list_locks(const CallPtr& call) {
-    const auto prefix = prefix_of(*call);
+    const auto prefix = prefix_of(*call, check_lock_prefix);
     if (!prefix) return respond(call, prefix.error());
     const auto asked = page_of_names(*call, *prefix);
     if (!asked) return respond(call, asked.error());

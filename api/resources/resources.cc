@@ -289,7 +289,7 @@ Result<Page, Problem> page_of_names(const Call& call, std::string_view prefix) {
     if (is_marked) after.resize(after.size() - name_mark.size());
     // The place of a folder has one byte more than its name.
     const std::string_view name(after.data(), after.size() - (after.ends_with("/~") ? 1 : 0));
-    if (is_marked != needs_mark(after) || after.empty() || check_prefix(name) ||
+    if (is_marked != needs_mark(after) || after.empty() || check_key_prefix(name) ||
         !after.starts_with(prefix)) {
         return foreign_cursor();
     }
@@ -312,7 +312,7 @@ Result<PageAt, Problem> page_at(const Call& call, std::string_view prefix) {
     if (blank == 0 || blank == place->size()) return foreign_cursor();
     page.revision = parse_number(std::string_view(*place).substr(0, blank));
     page.after = place->substr(blank + 1);
-    if (!page.revision || page.after.empty() || check_prefix(page.after) ||
+    if (!page.revision || page.after.empty() || check_key_prefix(page.after) ||
         !page.after.starts_with(prefix)) {
         return foreign_cursor();
     }
@@ -323,10 +323,10 @@ std::string place_at(statemachine::Revision revision, std::string_view after) {
     return std::to_string(revision).append(" ").append(after);
 }
 
-Result<std::string, Problem> prefix_of(const Call& call) {
+Result<std::string, Problem> prefix_of(const Call& call, NameCheck check) {
     const auto* prefix = call.parameters.find("prefix");
     if (prefix == nullptr) return std::string();
-    if (const auto unfit = check_prefix(*prefix)) return bad_parameter("prefix", unfit->why);
+    if (const auto unfit = check(*prefix)) return bad_parameter("prefix", unfit->why);
     return *prefix;
 }
 

@@ -7,6 +7,7 @@
 #include "api/access/redaction.h"
 #include "api/call.h"
 #include "api/json/json.h"
+#include "api/names.h"
 #include "api/problem.h"
 #include "api/query.h"
 #include "base/result.h"
@@ -323,7 +324,7 @@ struct PageAt {
 Result<PageAt, Problem> page_at(const Call& call, std::string_view prefix);
 std::string place_at(statemachine::Revision revision, std::string_view after);
 // The prefix that names in the list are to have; empty when none is asked for.
-Result<std::string, Problem> prefix_of(const Call& call);
+Result<std::string, Problem> prefix_of(const Call& call, NameCheck check);
 // Ends the list and the document that it stands in. What follows `last` is on the next page; empty:
 // there is none.
 Response end_page(JsonWriter& json, const Call& call, std::string_view last);

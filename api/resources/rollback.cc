@@ -47,8 +47,8 @@ std::optional<Problem> read_roll_back_field(const JsonField& field, RollBackWish
         }
     } else if (field.name == "key" || field.name == "prefix" || field.name == "reason") {
         if (!is_text) return unfit("must be a string");
-        const auto why = field.name == "key"      ? check_name(field.text)
-                         : field.name == "prefix" ? check_prefix(field.text)
+        const auto why = field.name == "key"      ? check_key_name(field.text)
+                         : field.name == "prefix" ? check_key_prefix(field.text)
                                                   : check_label(field.text);
         if (why) return unfit(why->why);
         (field.name == "key"      ? wish.key

@@ -59,11 +59,11 @@ public:
         return std::nullopt;
     }
 
-    Fault name(std::string_view field_name, std::string& into) const {
+    Fault name(std::string_view field_name, NameCheck check, std::string& into) const {
         const auto* field = find(field_name);
         if (field == nullptr) return unfit(field_name, "is required");
         if (field->kind != Kind::text) return unfit(field_name, "must be a string");
-        if (const auto fault = check_name(field->text)) return unfit(field_name, fault->why);
+        if (const auto fault = check(field->text)) return unfit(field_name, fault->why);
         into = field->text;
         return std::nullopt;
     }
@@ -210,7 +210,7 @@ private:
         if (object.find("lock") != nullptr) {
             if (auto fault = object.only({"lock", "token", "session"})) return fault;
             Compare compare{.kind = Compare::Kind::token};
-            if (auto fault = object.name("lock", compare.name)) return fault;
+            if (auto fault = object.name("lock", check_lock_name, compare.name)) return fault;
             const auto* token = object.find("token");
             if (token == nullptr) return object.unfit("token", "is required");
             if (auto fault = object.number(*token, compare.number)) return fault;
@@ -224,7 +224,7 @@ private:
         }
         if (object.find("token") != nullptr) return object.unfit("lock", "is required");
         Compare compare;
-        if (auto fault = object.name("key", compare.name)) return fault;
+        if (auto fault = object.name("key", check_key_name, compare.name)) return fault;
         const std::size_t before = request_.conditions.size();
         for (const auto& field : object.fields()) {
             if (auto fault = read_demand(object, field, compare, at)) return fault;
@@ -269,7 +269,7 @@ private:
         const auto given = Object::read(object.path() + '.' + std::string(kind), fields.front());
         if (!given) return given.error();
         std::string key;
-        if (auto fault = given->name("key", key)) return fault;
+        if (auto fault = given->name("key", check_key_name, key)) return fault;
         Operation operation;
         auto fault = kind == "put"      ? read_put(*given, key, operation)
                      : kind == "delete" ? read_delete(*given, key, operation)

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "api/access/authorisation.h"
 #include "api/json/json.h"
 #include "api/resources/guard.h"
 #include "api/resources/key_response.h"
@@ -8,6 +9,7 @@
 #include "api/resources/transaction_request.h"
 #include "api/write/write.h"
 #include "base/exhaustive.h"
+#include "statemachine/access/required_permissions.h"
 
 namespace gavel::api {
 namespace {
@@ -83,6 +85,26 @@ Response transacted(const Call& call, const TransactionAsked& asked,
     return json_response(200, json.close(']').close('}').take());
 }
 
+// A transaction that cannot write is a linearizable read. It takes neither a slot of the log nor a
+// record for its idempotency key.
+void read_transaction(const CallPtr& call,
+                      const std::shared_ptr<const statemachine::Transact>& command,
+                      const std::shared_ptr<const TransactionAsked>& asked) {
+    query(
+        call, core::ReadOptions{.timeout = call->services.options.request_timeout},
+        [command](const statemachine::Machine& state) {
+            auto result = state.look(*command);
+            return core::Executed{.revision = state.applied(),
+                                  .outcome = std::move(result.outcome),
+                                  .applied = state.applied(),
+                                  .got = std::move(result.got)};
+        },
+        [asked](const CallPtr& back, const core::Executed& executed, std::uint64_t) {
+            answer_in_turn(back, bytes_to_tell(executed.got),
+                           [asked, back, executed] { return transacted(*back, *asked, executed); });
+        });
+}
+
 }  // namespace
 
 void transact(const CallPtr& call) {
@@ -98,18 +120,24 @@ void transact(const CallPtr& call) {
     auto asked = std::make_shared<const TransactionAsked>(
         TransactionAsked{std::move(request->conditions), std::move(request->then_keys),
                          std::move(request->else_keys)});
-    const bool writes = !only_gets(request->command.then) || !only_gets(request->command.otherwise);
+    if (only_gets(request->command.then) && only_gets(request->command.otherwise)) {
+        if (const auto problem = validate_idempotency_key(*call)) return respond(call, *problem);
+        auto needs = statemachine::required_permissions(request->command);
+        const auto command =
+            std::make_shared<const statemachine::Transact>(std::move(request->command));
+        return require_rights(call, std::move(needs), [command, asked](const CallPtr& allowed) {
+            read_transaction(allowed, command, asked);
+        });
+    }
     const auto late = std::chrono::steady_clock::now() + call->services.options.request_timeout;
     execute(call, std::move(request->command),
-            [asked, writes, late](const CallPtr& back, const core::Executed& executed) {
+            [asked, late](const CallPtr& back, const core::Executed& executed) {
                 const auto make = [asked, back, executed] {
                     Response response = transacted(*back, *asked, executed);
                     response.applied = executed.applied;
                     return response;
                 };
-                const std::size_t bytes = bytes_to_tell(executed.got);
-                if (writes) return answer_write_in_turn(back, bytes, make, late);
-                answer_in_turn(back, bytes, make);
+                answer_write_in_turn(back, bytes_to_tell(executed.got), make, late);
             });
 }
 

@@ -22,6 +22,7 @@ public:
     // A port may be forwarded to the Unix socket, so web pages can reach it just as they reach
     // loopback.
     bool is_local() const { return origin_.kind != ConnectionOrigin::Kind::network; }
+    bool is_unix_socket() const { return origin_.kind == ConnectionOrigin::Kind::socket; }
     bool may_speak_tls() const { return options_.mode != TlsMode::off && !is_unix_socket(); }
     void handshake(std::function<void(bool succeeded)> done);
 
@@ -43,14 +44,15 @@ public:
     std::string address();
 
 private:
-    bool is_unix_socket() const { return origin_.kind == ConnectionOrigin::Kind::socket; }
     void report_caller();
 
     const ConnectionOrigin origin_;
     const TlsOptions& options_;
     Metrics& metrics_;
     std::optional<std::chrono::steady_clock::time_point> reported_at_{};
-    TransportCredentials credentials_{.is_socket_operator = origin_.is_operator};
+    // Programs that use the Consul API often run as root, which must not make them operators.
+    TransportCredentials credentials_{.is_socket_operator =
+                                          origin_.is_operator && !origin_.speaks_consul};
 };
 
 }  // namespace gavel::api

@@ -226,7 +226,11 @@ void StreamConnection::let_go_of_body() {
 }
 
 DoorRules StreamConnection::door_rules() const {
-    return {stream_.is_local(), services.options.hosts, services.options.origins};
+    const ServerOptions& options = services.options;
+    // On a Unix socket, Consul's clients send the socket's path or nothing as the host.
+    const bool checks_host = !(speaks_consul && stream_.is_unix_socket()) &&
+                             (stream_.is_local() || options.checks_host_on_every_listener);
+    return {checks_host, options.hosts, options.origins};
 }
 
 // What was sent cannot be understood, or is too much, or not all: where the next request starts

@@ -85,9 +85,9 @@ std::optional<Problem> refuse(const Request& request, const DoorRules& rules) {
     if (host != nullptr && host->find(',') != std::string::npos) {
         return Problem{ProblemCode::malformed_request, "the request has more than one Host header"};
     }
-    if (rules.loopback && host != nullptr && !is_host_allowed(*host, rules.hosts)) {
+    if (rules.checks_host && host != nullptr && !is_host_allowed(*host, rules.hosts)) {
         return Problem{ProblemCode::host_not_allowed,
-                       "this loopback listener does not accept the Host '" + host_as_text(*host) +
+                       "this listener does not accept the Host '" + host_as_text(*host) +
                            "'; it accepts only IP addresses, localhost and the names in --hosts. A "
                            "proxy should forward its client's Host header"};
     }

@@ -11,13 +11,14 @@ namespace gavel::api {
 
 // Who may knock at all, before any resource is looked at.
 struct DoorRules {
-    bool loopback{};                         // The listener can be reached from this host only.
+    bool checks_host{};                      // The Host header must name this host.
     std::span<const std::string> hosts{};    // Besides IP addresses and localhost.
     std::span<const std::string> origins{};  // Besides Gavel's own.
 };
 
-// Host must be there in HTTP/1.1 and, on loopback, name this host (DNS rebinding); a write from a
-// web page must come from Gavel's own origin or a listed one; the only expectation is 100-continue.
+// Host must be there in HTTP/1.1 and, if it is checked, name this host (DNS rebinding); a write
+// from a web page must come from Gavel's own origin or a listed one; the only expectation is
+// 100-continue.
 std::optional<Problem> refuse(const Request& request, const DoorRules& rules);
 
 // The client's X-Request-Id, when it is 1 to 128 of letters, digits and -_.:+/=@; else empty.

@@ -6,7 +6,6 @@
 #include <boost/asio/socket_base.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
-#include <functional>
 #include <future>
 #include <list>
 #include <random>
@@ -51,10 +50,13 @@ public:
         return bound->port;
     }
 
-    Result<void, ConfigError> listen_at(const std::string& path) {
-        auto opened = net::LocalListener::open(first().context(), path);
+    Result<void, ConfigError> listen_at(const std::string& path, bool speaks_consul) {
+        using net::LocalListener;
+        auto opened = LocalListener::open(
+            first().context(), path,
+            speaks_consul ? LocalListener::user_and_group : LocalListener::all_users);
         if (!opened) return opened.error();
-        socket_ = std::move(*opened);
+        sockets_.emplace_back(std::move(*opened), speaks_consul);
         return {};
     }
 
@@ -66,9 +68,14 @@ public:
                                           .speaks_consul = speaks_consul};
             accept(port, pauses_.emplace_back(first().context()), [origin](int) { return origin; });
         }
-        if (socket_) {
-            accept(socket_->acceptor(), pauses_.emplace_back(first().context()),
-                   std::bind_front(&SocketUsers::origin_of, SocketUsers::for_this_process()));
+        for (auto& socket : sockets_) {
+            accept(socket.first->acceptor(), pauses_.emplace_back(first().context()),
+                   [users = SocketUsers::for_this_process(),
+                    speaks_consul = socket.second](int descriptor) {
+                       ConnectionOrigin origin = users.origin_of(descriptor);
+                       origin.speaks_consul = speaks_consul;
+                       return origin;
+                   });
         }
         for (auto& worker : workers_) {
             threads_.emplace_back([worker] {
@@ -124,7 +131,7 @@ private:
         asio::post(first().context(), [&] {
             error_code ignored;
             for (auto& port : ports_) port.first.close(ignored);
-            if (socket_) socket_->close();
+            for (auto& socket : sockets_) socket.first->close();
             for (auto& pause : pauses_) pause.cancel();
             closed.set_value();
         });
@@ -146,7 +153,7 @@ private:
     std::shared_ptr<ServerShared> shared_;
     std::vector<std::shared_ptr<Worker>> workers_{};
     std::vector<std::pair<net::Acceptor, bool>> ports_{};  // And whether it speaks Consul's API.
-    std::unique_ptr<net::LocalListener> socket_{};
+    std::vector<std::pair<std::unique_ptr<net::LocalListener>, bool>> sockets_{};  // Likewise.
     std::list<asio::steady_timer> pauses_{};  // One for each listener.
     std::vector<std::thread> threads_{};
     std::size_t next_{};
@@ -166,7 +173,11 @@ Result<std::uint16_t, ConfigError> Server::listen_as_consul(const std::vector<Ad
 }
 
 Result<void, ConfigError> Server::listen_at(const std::string& path) {
-    return impl_->listen_at(path);
+    return impl_->listen_at(path, false);
+}
+
+Result<void, ConfigError> Server::listen_as_consul_at(const std::string& path) {
+    return impl_->listen_at(path, true);
 }
 
 void Server::start() { impl_->start(); }

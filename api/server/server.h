@@ -29,6 +29,8 @@ public:
     Result<std::uint16_t, ConfigError> listen_as_consul(const std::vector<Address>& addresses);
     // Listens on a Unix socket, too, before start(). Its file goes when the server stops.
     Result<void, ConfigError> listen_at(const std::string& path);
+    // The same for the Consul API. Only the user and the group of the process may connect.
+    Result<void, ConfigError> listen_as_consul_at(const std::string& path);
     // Starts to accept and to answer.
     void start();
     // Closes idle connections, gives watchers their position, answers waiting requests, and waits

@@ -8,12 +8,10 @@ namespace gavel::api {
 namespace {
 
 std::optional<Problem> parse_filter_names(const Call& call, std::string_view parameter,
-                                          std::vector<std::string>& names) {
+                                          NameCheck check, std::vector<std::string>& names) {
     names = call.parameters.all(parameter);
     for (const auto& name : names) {
-        const auto invalid =
-            parameter == "key" || parameter == "lock" ? check_name(name) : check_prefix(name);
-        if (invalid) return bad_parameter(parameter, invalid->why);
+        if (const auto invalid = check(name)) return bad_parameter(parameter, invalid->why);
     }
     return std::nullopt;
 }
@@ -22,11 +20,13 @@ std::optional<Problem> parse_filter_names(const Call& call, std::string_view par
 
 Result<core::WatchFilter, Problem> parse_watch_filter(const Call& call) {
     core::WatchFilter filter;
-    if (auto problem = parse_filter_names(call, "prefix", filter.prefixes))
+    if (auto problem = parse_filter_names(call, "prefix", check_key_prefix, filter.prefixes))
         return *std::move(problem);
-    if (auto problem = parse_filter_names(call, "key", filter.keys)) return *std::move(problem);
-    if (auto problem = parse_filter_names(call, "locks", filter.locks)) return *std::move(problem);
-    if (auto problem = parse_filter_names(call, "lock", filter.lock_names))
+    if (auto problem = parse_filter_names(call, "key", check_key_name, filter.keys))
+        return *std::move(problem);
+    if (auto problem = parse_filter_names(call, "locks", check_lock_prefix, filter.locks))
+        return *std::move(problem);
+    if (auto problem = parse_filter_names(call, "lock", check_lock_name, filter.lock_names))
         return *std::move(problem);
     const auto members = call.parameters.flag("members");
     if (!members) return members.error();

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "api/access/authorisation.h"
+#include "api/access/request_slots.h"
 #include "api/durations.h"
 #include "api/numbers.h"
 #include "api/resources/health.h"
@@ -277,12 +278,14 @@ void get_pulse(const CallPtr& call) {
     if (hub.stopped())
         return respond(
             call, {ProblemCode::shutting_down, "the member is shutting down; use another member"});
+    auto slot = take_slot(*call);
+    if (!slot) return respond(call, slot.error());
     NewStream stream{.call = call,
                      .filter = part,
-                     .place = call->services.watches.take(),
+                     .place = *std::move(slot),
                      .attention = hub.attend(),
                      .revision = call->revision};
-    if (stream.place == nullptr || !hub.has_room_for(part))
+    if (!hub.has_room_for(part))
         return respond(
             call,
             {ProblemCode::overloaded,

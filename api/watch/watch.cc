@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/access/authorisation.h"
+#include "api/access/request_slots.h"
 #include "api/durations.h"
 #include "api/names.h"
 #include "api/resources/key_response.h"
@@ -249,22 +250,17 @@ void stopping(const CallPtr& call, const WatchRequest& asked) {
     respond(call, {ProblemCode::shutting_down, "the member is shutting down; use another member"});
 }
 
-// The place among waiting requests, or none with the answer given.
-std::shared_ptr<void> place_among(Places& places, const CallPtr& call, const char* if_full) {
+// Returns null if it has responded with an error.
+RequestSlot take_slot_or_respond(const CallPtr& call) {
     if (call->services.hub.stopped()) {
         respond(call,
                 {ProblemCode::shutting_down, "the member is shutting down; use another member"});
         return nullptr;
     }
-    auto place = places.take();
-    if (place == nullptr) respond(call, {ProblemCode::overloaded, if_full});
-    return place;
-}
-
-std::shared_ptr<void> place_to_wait(const CallPtr& call) {
-    return place_among(
-        call->services.waits, call,
-        "too many requests are waiting on this member; retry later or use another member");
+    auto slot = take_slot(*call);
+    if (slot) return *std::move(slot);
+    respond(call, slot.error());
+    return nullptr;
 }
 
 Problem too_many_names() {
@@ -342,7 +338,7 @@ void search_for_poll(const CallPtr& call, const WatchRequest& asked, const Start
     if (left.count() == 0 && since.revision > start.applied) return answer_nothing_yet(call, since);
     if (left.count() == 0) return call->respond(poll_response(events, position));
     if (!call->services.hub.has_room_for(asked.filter)) return respond(call, too_many_names());
-    auto place = place_to_wait(call);
+    auto place = take_slot_or_respond(call);
     if (place == nullptr) return;
     const auto answer = [since](const CallPtr& back, const Matched* matched) {
         return end_poll(back, matched, since);
@@ -468,9 +464,7 @@ void watch(const CallPtr& call) {
     // Before it costs the core anything. A poll that finds something does not wait.
     if (!asked.wait && call->request.method != Method::head) {
         if (call->services.hub.stopped()) return stopping(call, asked);
-        asked.place = place_among(
-            call->services.watches, call,
-            "too many event streams are open on this member; retry later or use another member");
+        asked.place = take_slot_or_respond(call);
         if (asked.place == nullptr) return;
     }
     if (asked.wait) OnceWatcher::announce(*call);
@@ -528,7 +522,7 @@ void wait_for_key(const CallPtr& call, core::ReadOptions options, milliseconds w
             const auto left = left_until(wait_end);
             if (!conditions.is_unchanged(value) || left.count() == 0)
                 return tell_key(back, {value, applied}, conditions);
-            auto place = place_to_wait(back);
+            auto place = take_slot_or_respond(back);
             if (place == nullptr) return;
             const auto answer = [conditions, seen = KeySeen{value, applied}](
                                     const CallPtr& asker, const Matched* matched) mutable {

@@ -41,7 +41,9 @@ std::optional<Problem> denial_of_outcome(Call& call, const core::Executed& execu
 std::optional<Problem> reauthorise(Call& call, const core::Executed& executed) {
     if (auto denial = denial_of_outcome(call, executed)) return denial;
     const auto* reached = std::get_if<statemachine::LimitReached>(&executed.outcome);
-    if (reached != nullptr && reached->what >= statemachine::LimitReached::What::own_sessions)
+    using What = statemachine::LimitReached::What;
+    if (reached != nullptr && reached->what >= What::own_sessions &&
+        reached->what <= What::own_tokens)
         call.auth.denial_reason = to_problem(executed.outcome).detail;
     return std::nullopt;
 }

@@ -49,6 +49,7 @@ std::vector<log::Field> audit_fields(const api::AuditRecord& record) {
                                    {"method", record.method},
                                    {"target", audit_text(record.target)},
                                    {"status", record.status}};
+    if (!record.issuer.empty()) fields.emplace_back("issuer", record.issuer);
     if (!record.subject.empty()) fields.emplace_back("subject", audit_text(record.subject));
     if (!record.reason.empty()) fields.emplace_back("reason", audit_text(record.reason));
     return fields;

@@ -44,7 +44,8 @@ struct Options {
     Address listen{"127.0.0.1", 7400};
     Address peer_listen{"127.0.0.1", 7500};
     std::optional<Address> consul_listen{};
-    std::string socket{};  // An absolute path. Empty: none.
+    std::string consul_socket{};  // This is set instead if --consul-listen names a Unix socket.
+    std::string socket{};         // An absolute path. Empty: none.
     bool is_socket_given = false;
     std::string advertise{};
     std::optional<Address> peer_advertise{};

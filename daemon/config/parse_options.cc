@@ -299,6 +299,10 @@ Result<void, ConfigError> check_together(const Options& options) {
         return ConfigError{"--consul-listen needs its own port: " +
                            to_string(*options.consul_listen) + " is used by another listener"};
     }
+    if (!options.consul_socket.empty() && options.consul_socket == options.socket) {
+        return ConfigError{"--consul-listen needs its own socket: " + options.socket +
+                           " is used by --socket"};
+    }
     if (!options.access.first_token_file.empty() && !options.access.is_required) {
         return ConfigError{"--first-token-file requires --require-access"};
     }

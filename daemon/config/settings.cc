@@ -428,9 +428,9 @@ std::vector<Setting> network_settings() {
          set_insecure_listen,
          [](const Options& o) { return std::string(o.insecure_listen ? "true" : "false"); }},
         {"hosts", "NAME,…",
-         "Additional host names accepted in the Host header on a loopback listener or the Unix "
-         "socket. IP addresses, localhost and the names in --listen and --advertise are always "
-         "accepted.",
+         "Additional host names accepted in the Host header. IP addresses, localhost and the names "
+         "in --listen and --advertise are always accepted. Without this option, only loopback "
+         "listeners and the Unix socket check the header; with it, every listener does.",
          set_hosts, [](const Options& o) { return join_list(o.http.hosts, ","); }},
         {"origins", "ORIGIN,…",
          "Origins of web sites that may call the API from a browser (CORS), such as "

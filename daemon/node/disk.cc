@@ -246,6 +246,7 @@ void Disk::start_state() {
         scheduler_.begin_job();
         const std::function<void()> between = [this] { scheduler_.pause_if_due(); };
         const auto rows = sort_rows(std::move(batch->rows), between);
+        const bool was_in_files = state_.is_in_files();
         if (batch->is_whole) {
             const auto damage = state_.damage();
             state_.write_anew(rows, batch->globals, between);
@@ -255,6 +256,7 @@ void Disk::start_state() {
         } else {
             state_.commit(rows, batch->globals, between);
         }
+        if (state_.is_in_files() && !was_in_files) log::write(log::state_migrated);
         post_([this, applied = batch->globals.applied] {
             state_busy_ = writes_rows_ = false;
             measure_state();

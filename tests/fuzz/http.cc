@@ -51,7 +51,7 @@ void read_request(std::string_view input) {
     for (const auto& field : whole->headers) {
         demand(field.value.find_first_of("\r\n") == std::string::npos, "a field is one line");
     }
-    if (const auto problem = api::refuse(*whole, {.loopback = true})) {
+    if (const auto problem = api::refuse(*whole, {.checks_host = true})) {
         demand(valid_utf8(problem->detail), "a refusal is a text");
     }
 }
@@ -99,7 +99,7 @@ void send_requests(std::string_view input, bool speaks_consul) {
     if (speaks_consul) desk.gateway.raise_level();
     while (!input.empty() && calls.size() < 64) {
         const auto request = request_in({message_of(take_until(input, "\n--\n"))});
-        if (!request || api::refuse(*request, {.loopback = true})) continue;
+        if (!request || api::refuse(*request, {.checks_host = true})) continue;
         calls.push_back(
             desk.ask(request->method, request->target, request->body, request->headers));
         desk.pass(100ms);

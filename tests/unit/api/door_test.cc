@@ -54,7 +54,7 @@ TEST(Door, LetsWritesOfListedOriginsIn) {
     const std::vector<std::string> origins{"https://ui.example", "http://localhost:3000"};
     const auto of = [&](const std::string& origin) {
         const auto asked = request({{"host", "127.0.0.1:7400"}, {"origin", origin}});
-        const auto problem = refuse(asked, {.loopback = true, .hosts = {}, .origins = origins});
+        const auto problem = refuse(asked, {.checks_host = true, .hosts = {}, .origins = origins});
         EXPECT_EQ(listed_origin(asked, origins), problem ? "" : origin);
         return !problem;
     };

@@ -10,7 +10,7 @@ namespace gavel::api {
 namespace {
 
 std::string decoded(std::string_view text) {
-    const auto name = decode_name(text);
+    const auto name = decode_key_name(text);
     return name ? *name : "refused: " + name.error().why;
 }
 
@@ -38,23 +38,30 @@ TEST(Name, HasNoControlCharactersAndIsUtf8) {
     }
 }
 
-TEST(Name, HasAtMost400Bytes) {
-    EXPECT_EQ(decoded(std::string(400, 'a')).size(), 400U);
-    EXPECT_TRUE(decoded(std::string(401, 'a')).starts_with("refused"));
+TEST(Name, OfAKeyHasAtMost2048Bytes) {
+    EXPECT_EQ(decoded(std::string(2048, 'a')).size(), 2048U);
+    EXPECT_TRUE(decoded(std::string(2049, 'a')).starts_with("refused"));
+}
+
+TEST(Name, OfALockHasAtMost400Bytes) {
+    EXPECT_TRUE(decode_lock_name(std::string(400, 'a')).has_value());
+    EXPECT_TRUE(decode_lock_name(std::string(401, 'a')).has_error());
+    EXPECT_FALSE(check_lock_prefix(std::string(400, 'a')));
+    EXPECT_TRUE(check_lock_prefix(std::string(401, 'a')));
 }
 
 TEST(Prefix, MayBeEmptyOrEndAnywhere) {
     for (const auto* none : {"a//", "a%2F%2Fb", "/a", "../a", "a/./b", ""}) {
-        EXPECT_TRUE(decode_prefix(none).has_error()) << none;
+        EXPECT_TRUE(decode_key_prefix(none).has_error()) << none;
     }
     for (const auto* some : {"a", "a/", "a/b", "a/.", "..", "a%2Fb"}) {
-        EXPECT_FALSE(decode_prefix(some).has_error()) << some;
+        EXPECT_FALSE(decode_key_prefix(some).has_error()) << some;
     }
-    EXPECT_FALSE(check_prefix(""));
-    EXPECT_FALSE(check_prefix("app/"));
-    EXPECT_FALSE(check_prefix("app/d"));
-    EXPECT_TRUE(check_prefix("a\nb"));
-    EXPECT_TRUE(check_prefix(std::string(401, 'a')));
+    EXPECT_FALSE(check_key_prefix(""));
+    EXPECT_FALSE(check_key_prefix("app/"));
+    EXPECT_FALSE(check_key_prefix("app/d"));
+    EXPECT_TRUE(check_key_prefix("a\nb"));
+    EXPECT_TRUE(check_key_prefix(std::string(2049, 'a')));
 }
 
 TEST(Label, IsBounded) {
