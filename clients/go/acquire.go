@@ -201,7 +201,7 @@ func (a *acquisition) acquireIn(ctx context.Context, s *Session, claim *claim) (
 			a.setsLeaveAfter = false
 		case errors.Is(err, ErrUnavailable) || code == "lock-held" || code == "stale-token":
 			if queues {
-				pause(ctx, shorter(rest, a.left()), nil)
+				pause(ctx, shorter(shorter(rest, a.left()), a.client.members.longestWait()/4), nil)
 				rest = shorter(2*rest, longestPause)
 			}
 		case errors.Is(err, context.DeadlineExceeded) && queues && a.needsLastTry():
@@ -299,7 +299,7 @@ func (a *acquisition) sendAcquire(ctx context.Context, s *Session, claim *claim,
 	keepsLimit := a.isAtLimit() && (a.left() < rejectionTime || hasDeadline && time.Until(deadline) < rejectionTime)
 	var got *response
 	if queues {
-		got, err = members.attempt(ctx, r, longer(shorter(longestWait, a.left()), 10*time.Millisecond))
+		got, err = members.attempt(ctx, r, longer(shorter(members.longestWait(), a.left()), 10*time.Millisecond))
 	} else {
 		a.try = r
 		patience := a.patience(usualPatience)

@@ -35,6 +35,7 @@ type ClientOption func(*clientConfig)
 
 type clientConfig struct {
 	author, sessionName string
+	jwtFile             string
 	getenv              func(string) string
 }
 
@@ -45,6 +46,10 @@ func DefaultAuthor(author string) ClientOption { return func(c *clientConfig) { 
 func DefaultSessionName(name string) ClientOption {
 	return func(c *clientConfig) { c.sessionName = name }
 }
+
+// JWTFile makes the client sign in with the JWT in this file, and renew its access token. The default is
+// GAVEL_JWT_FILE. It cannot be combined with Settings.TokenFile.
+func JWTFile(path string) ClientOption { return func(c *clientConfig) { c.jwtFile = path } }
 
 // IgnoreEnvironment makes the client ignore the GAVEL_ variables.
 func IgnoreEnvironment() ClientOption {
@@ -81,12 +86,15 @@ func NewWithOptions(settings Settings, options ...ClientOption) (*Client, error)
 	if settings.Log == nil {
 		settings.Log = log.Default()
 	}
-	members, err := newMembers(settings, config.getenv)
+	members, err := newMembers(settings, config)
 	if err != nil {
 		return nil, err
 	}
 	c := &Client{members: members, clock: settings.Clock, log: settings.Log, defaults: config}
 	c.sequencer = &sequencer{client: c}
+	if members.files.jwt.path != "" {
+		members.signIn = &signIn{client: c, file: &members.files.jwt}
+	}
 	if c.clock == nil {
 		c.clock = suspendAwareClock()
 	}

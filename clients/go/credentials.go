@@ -21,6 +21,7 @@ var errEmptyFile = errors.New("is empty")
 // any time.
 type credentials struct {
 	token     tokenFile
+	jwt       jwtFile
 	tls       tlsFiles
 	hasWorked atomic.Bool
 
@@ -32,15 +33,24 @@ type credentials struct {
 // An identity is what a request presented to a member.
 type identity struct{ token, certificate string }
 
-func credentialsOf(s Settings, getenv func(string) string) *credentials {
+func credentialsOf(s Settings, jwtPath string, getenv func(string) string) (*credentials, error) {
+	names := "TokenFile and JWTFile"
+	if s.TokenFile == "" && jwtPath == "" {
+		s.TokenFile, jwtPath = getenv("GAVEL_TOKEN_FILE"), getenv("GAVEL_JWT_FILE")
+		names = "GAVEL_TOKEN_FILE and GAVEL_JWT_FILE"
+	}
+	if s.TokenFile != "" && jwtPath != "" {
+		return nil, badArgument("%s cannot be used together", names)
+	}
 	if s.Cert == "" {
 		s.Cert, s.CertKey = getenv("GAVEL_CERT"), either(s.CertKey, getenv("GAVEL_CERT_KEY"))
 	}
 	return &credentials{
-		token: tokenFile{path: absolute(either(s.TokenFile, getenv("GAVEL_TOKEN_FILE"))), log: s.Log},
+		token: tokenFile{path: absolute(s.TokenFile), log: s.Log},
+		jwt:   jwtFile{path: absolute(jwtPath)},
 		tls: tlsFiles{ca: absolute(either(s.CA, getenv("GAVEL_CA"))), cert: absolute(s.Cert),
 			key: absolute(s.CertKey)},
-	}
+	}, nil
 }
 
 // absolute resolves a path, because the files are read repeatedly and the program may change its directory.
@@ -59,7 +69,7 @@ func (c *credentials) rejection(ctx context.Context, r *request, refusal *Error)
 		if c.token.wasEmpty(r.identity.token) {
 			return badFile(c.token.path, errors.New("is empty, and the cluster denies the request without an access token"))
 		}
-		if r.failsFast || !c.hasWorked.Load() || time.Until(end) <= 0 {
+		if r.failsFast || c.jwt.path != "" || !c.hasWorked.Load() || time.Until(end) <= 0 {
 			if r.identity.token != "" && !tokenForm.MatchString(r.identity.token) {
 				return badFile(c.token.path, errors.New("must contain exactly one token of the form gavel_ID_SECRET"))
 			}
@@ -115,6 +125,9 @@ func readCredentialFile(path string) (string, error) {
 }
 
 func badFile(path string, cause error) error {
+	if jwtInPath.MatchString(path) {
+		return failure(nil, "bad-file", "expected the path of a credential file, not its content")
+	}
 	detail := path + " " + cause.Error()
 	if unreadable := (*fs.PathError)(nil); errors.As(cause, &unreadable) {
 		detail = path + " cannot be read: " + unreadable.Err.Error()

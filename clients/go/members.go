@@ -20,20 +20,24 @@ const (
 type members struct {
 	endpoints []endpoint
 	files     *credentials
+	signIn    *signIn // This is nil without a JWT file.
 	current   atomic.Int32
 	// This is the highest Gavel-Revision received. A race may leave it lower, which is safe.
 	revision atomic.Int64
 	idle     pool
 }
 
-func newMembers(settings Settings, getenv func(string) string) (*members, error) {
-	files := credentialsOf(settings, getenv)
-	endpoints, err := endpointsOf(settings.Endpoints, files.tls.ca != "" || files.tls.cert != "", getenv)
+func newMembers(settings Settings, config clientConfig) (*members, error) {
+	files, err := credentialsOf(settings, config.jwtFile, config.getenv)
+	if err != nil {
+		return nil, err
+	}
+	endpoints, err := endpointsOf(settings.Endpoints, files.tls.ca != "" || files.tls.cert != "", config.getenv)
 	if err != nil {
 		return nil, err
 	}
 	for _, each := range endpoints {
-		if files.token.path != "" && !each.isPrivate() {
+		if (files.token.path != "" || files.jwt.path != "") && !each.isPrivate() {
 			return nil, badArgument("an access token requires an https://, unix: or loopback endpoint")
 		}
 	}
@@ -43,7 +47,7 @@ func newMembers(settings Settings, getenv func(string) string) (*members, error)
 // clone returns the same members with separate connections. Other requests then cannot move the copy back to a
 // member that it has just left.
 func (m *members) clone() *members {
-	own := &members{endpoints: m.endpoints, files: m.files}
+	own := &members{endpoints: m.endpoints, files: m.files, signIn: m.signIn}
 	own.current.Store(m.current.Load())
 	return own
 }
@@ -85,6 +89,21 @@ func (m *members) callJSON(ctx context.Context, r *request, patience, limit time
 
 // attempt sends the request to one member. After a failure of that member, the next attempt goes to another.
 func (m *members) attempt(ctx context.Context, r *request, limit time.Duration) (*response, error) {
+	if m.signIn != nil {
+		return m.signIn.attempt(ctx, m.send, r, limit)
+	}
+	return m.send(ctx, r, limit)
+}
+
+// longestWait returns the time after which a waiter must renew its request.
+func (m *members) longestWait() time.Duration {
+	if m.signIn != nil {
+		return m.signIn.longestWait()
+	}
+	return longestWait
+}
+
+func (m *members) send(ctx context.Context, r *request, limit time.Duration) (*response, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}

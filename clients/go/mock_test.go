@@ -41,7 +41,7 @@ func aborts(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }
 func hangs(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 
 func newMock(t *testing.T) *mock {
-	for _, name := range []string{"GAVEL_TOKEN_FILE", "GAVEL_CA", "GAVEL_CERT"} {
+	for _, name := range []string{"GAVEL_TOKEN_FILE", "GAVEL_JWT_FILE", "GAVEL_CA", "GAVEL_CERT"} {
 		t.Setenv(name, "")
 	}
 	m := &mock{counts: map[string]int{}, handlers: map[string]http.HandlerFunc{

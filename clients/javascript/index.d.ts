@@ -293,10 +293,15 @@ export interface ClientOptions {
     /** An access token requires an https://, unix: or loopback endpoint. */
     token?: string;
     /**
-     * The file with the access token. The default is GAVEL_TOKEN_FILE. This and the next three options are for Node.js
+     * The file with the access token. The default is GAVEL_TOKEN_FILE. This and the next four options are for Node.js
      * only. The files may be replaced at run time. One that has never been usable gives the error `bad-file`.
      */
     tokenFile?: string;
+    /**
+     * The file with a JWT, instead of `token` or `tokenFile`. The client signs in with it, and renews its access token.
+     * The default is GAVEL_JWT_FILE.
+     */
+    jwtFile?: string;
     /** The file with the trusted CAs. The default is GAVEL_CA. A revocation list in it is ignored, with a warning. */
     ca?: string;
     /** The file with the client certificate. The default is GAVEL_CERT. */

@@ -2,7 +2,7 @@
 
 import {GavelError, LockTimeout, Unavailable, codeOf} from './errors.js';
 import {Lock} from './lock.js';
-import {ATTEMPT, LONGEST_WAIT, PATIENCE, Request, duration, inPath, withJson} from './members.js';
+import {ATTEMPT, PATIENCE, Request, duration, inPath, withJson} from './members.js';
 import {Session, openByAcquire, openSession} from './session.js';
 import {after, pause, unlessAborted} from './waiting.js';
 
@@ -149,7 +149,7 @@ export class Acquire {
                 }
                 if (!isRetryable(refusal)) throw refusal;
                 if (queues && !this.#interrupt.signal.aborted) {
-                    await pause(Math.min(rest, this.#left()), signal);
+                    await pause(Math.min(rest, this.#left(), this.#context.members.longestWait() / 4), signal);
                     rest = Math.min(2 * rest, 1000);
                 }
             }
@@ -210,7 +210,7 @@ export class Acquire {
         // Timers count whole milliseconds, and this one must not be early.
         const timer = after(this.#left() + 2, () => interrupt.abort());
         try {
-            return (await members.attempt(request, LONGEST_WAIT, signal, interrupt.signal)).json().token;
+            return (await members.attempt(request, members.longestWait(), signal, interrupt.signal)).json().token;
         } finally {
             clearTimeout(timer);
         }

@@ -10,6 +10,7 @@ import {inspectLock} from './reading.js';
 import {Registration} from './registration.js';
 import {Sequencer} from './sequencer.js';
 import {openSession} from './session.js';
+import {SignIn} from './sign_in.js';
 import {observe} from './watching.js';
 
 /** @import * as Api from '../index.js' */
@@ -40,8 +41,8 @@ export class Client extends Config {
 
     /** @param {Platform} platform @param {Api.ClientOptions} options */
     constructor(platform, options) {
-        validateOptions(options, ['endpoints', 'token', 'tokenFile', 'ca', 'cert', 'certKey', 'clock', 'warn',
-                                  'author', 'sessionName']);
+        validateOptions(options, ['endpoints', 'token', 'tokenFile', 'jwtFile', 'ca', 'cert', 'certKey', 'clock',
+                                  'warn', 'author', 'sessionName']);
         if (!isToken(options.token ?? '')) throw new TypeError('the access token must be a single line of ASCII');
         const settings = platform.settings(options);
         const {clock, author, sessionName} = options, warned = new Set();
@@ -50,7 +51,9 @@ export class Client extends Config {
             if (!warned.has(message)) warn(message);
             warned.add(message);
         };
-        const members = new Members(settings, platform.transport(settings, warnOnce));
+        const transport = platform.transport(settings, warnOnce);
+        const signIn = transport.jwt && new SignIn(settings, transport.jwt, () => [platform.now(), platform.clock()], warn);
+        const members = new Members(settings, transport, signIn);
         const sequencer = new Sequencer(members, platform.randomId, clock ?? platform.clock);
         /** @type {Context} */
         const context = {platform, members, sequencer, oldClusterUntil: -Infinity, clock, author, sessionName, warn, warnOnce};

@@ -3,6 +3,7 @@
 import {codeOf} from './errors.js';
 import {DUE, ENDED, LEASE_EXPIRED, LOST, Lease, OVERDUE, REVOKED} from './lease.js';
 import {Members, Request} from './members.js';
+import {SignIn} from './sign_in.js';
 import {compareNames} from './values.js';
 import {after, pause} from './waiting.js';
 
@@ -30,10 +31,24 @@ export function keeper(basics, emit) {
     /** @type {Map<number, KeptSession>} */
     const sessions = new Map();
     return (key, order) => {
-        if (order.do === 'keep') sessions.set(key, new KeptSession(basics, order, (event) => emit(key, event)));
+        if (order.do === 'keep') {
+            const signIn = sharedSignIn(sessions.values(), order.settings);
+            sessions.set(key, new KeptSession(basics, order, (event) => emit(key, event), signIn));
+        }
         sessions.get(key)?.handle(order);
         if (order.do === 'drop') sessions.delete(key);
     };
+}
+
+/**
+ * The sessions of one client share their access token, so that they do not each renew it.
+ * @param {Iterable<KeptSession>} sessions @param {Settings} settings
+ */
+function sharedSignIn(sessions, {signInId}) {
+    for (const {members} of signInId ? sessions : []) {
+        if (members.settings.signInId === signInId) return members.signIn;
+    }
+    return undefined;
 }
 
 class KeptSession {
@@ -41,7 +56,6 @@ class KeptSession {
     #emit;
     #id;
     #lease;
-    #members;
     #skew;  // A custom clock is this far ahead. The function itself cannot be sent to a worker.
     #isOver = false;
     #keeping = new AbortController();
@@ -50,18 +64,20 @@ class KeptSession {
     /** @type {Timer | undefined} */
     #timer;
 
-    /** @param {Basics} basics @param {Keep} order @param {(event: KeeperEvent) => void} emit */
-    constructor(basics, order, emit) {
+    /** @param {Basics} basics @param {Keep} order @param {(event: KeeperEvent) => void} emit @param {SignIn} [signIn] */
+    constructor(basics, order, emit, signIn) {
         this.#basics = basics;
         this.#emit = emit;
         this.#id = order.id;
         this.#skew = order.skew;
         this.#lease = new Lease(order.ttl, () => [basics.now(), basics.clock() + this.#skew], order.cells);
-        this.#members = new Members(order.settings, basics.transport(order.settings));
-        this.#members.current = order.current;
+        const transport = basics.transport(order.settings);
+        signIn ??= transport.jwt && new SignIn(order.settings, transport.jwt, () => [basics.now(), basics.clock()]);
+        this.members = new Members(order.settings, transport, signIn);
+        this.members.current = order.current;
         this.#keepAlive().catch((error) => {
             if (!this.#keeping.signal.aborted) throw error;
-        }).finally(() => this.#members.close());
+        }).finally(() => this.members.close());
     }
 
     /** @param {Order} order */
@@ -92,7 +108,7 @@ class KeptSession {
         let answer;
         try {
             const request = new Request('POST', `/v1/sessions/${this.#id}/keepalive`);
-            answer = (await this.#members.attempt(request, this.#lease.attemptLimit, this.#keeping.signal)).json();
+            answer = (await this.members.attempt(request, this.#lease.attemptLimit, this.#keeping.signal)).json();
         } catch (error) {
             if (codeOf(error) === 'session-not-found') {
                 this.#isOver = true;

@@ -6,6 +6,7 @@ import {after, onAbort, pause} from './waiting.js';
 
 /** @import {Endpoint} from './endpoints.js' */
 /** @import {Settings, Transport, Turn} from './platform.js' */
+/** @import {SignIn} from './sign_in.js' */
 
 export const PATIENCE = 15_000;
 export const ATTEMPT = 5_000;
@@ -94,9 +95,10 @@ export class Members {
     /** @type {{credentials: string, since: number} | undefined} Members respond to these credentials with 401. */
     #refusal;
 
-    /** @param {Settings} settings @param {Transport} transport */
-    constructor(settings, transport) {
+    /** @param {Settings} settings @param {Transport} transport @param {SignIn} [signIn] */
+    constructor(settings, transport, signIn) {
         this.settings = settings;
+        this.signIn = signIn;
         this.count = settings.endpoints.length;
         this.takesTurns = Boolean(transport.turn);
         this.#transport = transport;
@@ -132,6 +134,22 @@ export class Members {
      * @param {Request} request @param {number} limit @param {AbortSignal} [signal] @param {AbortSignal} [interrupt]
      */
     async attempt(request, limit, signal, interrupt) {
+        if (!this.signIn) return this.#send(request, limit, signal, interrupt);
+        try {
+            return await this.signIn.attempt((each, most) => this.#send(each, most, signal, interrupt), request, limit, signal);
+        } catch (error) {
+            signal?.throwIfAborted();
+            throw error;
+        }
+    }
+
+    // Returns the time after which a waiter must renew its request.
+    longestWait() {
+        return this.signIn?.longestWait() ?? LONGEST_WAIT;
+    }
+
+    /** @param {Request} request @param {number} limit @param {AbortSignal} [signal] @param {AbortSignal} [interrupt] */
+    async #send(request, limit, signal, interrupt) {
         // A turn is too short to distinguish a stalled member from a long wait, so each turn uses another member.
         for (let turns = 0; ; turns++) {
             signal?.throwIfAborted();
@@ -206,7 +224,7 @@ export class Members {
                 if (!this.#transport.renew || !(isRefused || error instanceof TlsFailure)) throw error;
                 if (this.#transport.renew(request)) continue;
                 if (!isRefused) throw error;
-                if (wasFileEmpty || !this.#mayBeRenewedSoon(request)) {
+                if (wasFileEmpty || this.signIn || !this.#mayBeRenewedSoon(request)) {
                     this.#transport.checkToken?.();
                     throw error;
                 }

@@ -4,17 +4,18 @@
 /** @import {Endpoint} from './endpoints.js' */
 /** @import {KeeperChannel} from './channel.js' */
 /** @import {MemberResponse, Request} from './members.js' */
+/** @import {IssuedToken} from './sign_in.js' */
 
 /**
- * Settings are plain data, so that they can be sent to the worker.
+ * Settings are plain data, so that they can be sent to the worker. `signInId` identifies a client with a `jwtFile` there.
  * @typedef {{endpoints: Endpoint[], token?: string, tokenFile?: string, ca?: string, cert?: string,
  *            certKey?: string, addresses?: Map<string, {address: string, family: number}[]>,
- *            lastGood?: LastGood}} Settings
+ *            lastGood?: LastGood, jwtFile?: string, signInId?: string, issued?: IssuedToken}} Settings
  */
 
 /**
  * These are the last usable contents of the credential files.
- * @typedef {{token?: string, ca?: string, pair?: {cert: string, key: string}}} LastGood
+ * @typedef {{token?: string, jwt?: string, ca?: string, pair?: {cert: string, key: string}}} LastGood
  */
 
 /**
@@ -40,6 +41,7 @@
  * @property {() => {end(): void} | undefined} [freeTurn] It exists with `turn`, and never waits.
  * @property {(request: Request) => boolean} [renew] It exists if credentials come from files. It reads them again,
  *           and returns whether they differ from those that the request last used.
+ * @property {() => string} [jwt] It exists if the client signs in, and reads the JWT's file.
  * @property {() => void} [checkToken] It is called after a final refusal, and throws if the token file is the cause.
  */
 

@@ -132,7 +132,7 @@ class Acquire:
                 if not isinstance(refusal, Unavailable) and refusal.code not in ('lock-held', 'stale-token'):
                     raise
                 if queues:
-                    await self._stop.pause(min(pause, self._left()))
+                    await self._stop.pause(min(pause, self._left(), self._members.longest_wait() / 4))
                     pause = min(2 * pause, 1)
             else:
                 self._refusal = None

@@ -37,17 +37,18 @@ T = TypeVar('T')
 class Gavel:
     """Talks to one cluster. It is thread-safe, survives a fork and can be pickled. Times are in seconds.
 
-    Omitted arguments default to GAVEL_ENDPOINTS, GAVEL_TOKEN_FILE, GAVEL_CA, GAVEL_CERT and
-    GAVEL_CERT_KEY, unless `use_environment` is False. `author` is the default author of writes, and
-    `session_name` the default name of sessions. `clock` returns seconds, and must advance while the machine
-    is suspended."""
+    Omitted arguments default to GAVEL_ENDPOINTS, GAVEL_TOKEN_FILE, GAVEL_JWT_FILE, GAVEL_CA, GAVEL_CERT and
+    GAVEL_CERT_KEY, unless `use_environment` is False. With `jwt_file` instead of `token_file`, the client
+    signs in with the JWT in that file, and renews its access token. `author` is the default author of writes,
+    and `session_name` the default name of sessions. `clock` returns seconds, and must advance while the
+    machine is suspended."""
 
     def __init__(self, endpoints: str | Sequence[str] | None = None, *, token_file: str | None = None,
-                 ca: str | None = None, cert: str | None = None, cert_key: str | None = None,
-                 author: str | None = None, session_name: str | None = None, use_environment: bool = True,
-                 clock: Clock = clock_of_sleep) -> None:
+                 jwt_file: str | None = None, ca: str | None = None, cert: str | None = None,
+                 cert_key: str | None = None, author: str | None = None, session_name: str | None = None,
+                 use_environment: bool = True, clock: Clock = clock_of_sleep) -> None:
         environment = dict(os.environ) if use_environment else {}
-        credentials = Credentials(token_file, ca, cert, cert_key, environment)
+        credentials = Credentials(token_file, jwt_file, ca, cert, cert_key, environment)
         self._context = Context(choose_endpoints(endpoints, credentials, environment), credentials, clock,
                                 author, session_name)
 

@@ -9,6 +9,7 @@ from .endpoints import Endpoint
 from .members import Members
 from .processes import PerProcess
 from .sequencer import Sequencer
+from .sign_in import SignIn
 from .slots import Slots, share_of_files
 from .waiters import Waiters
 
@@ -21,9 +22,10 @@ class Context:
                  session_name: str | None) -> None:
         self._settings = endpoints, credentials, clock, author, session_name
         self.clock, self.author, self._session_name = clock, author, session_name
-        self.members = Members(endpoints, credentials, share=16)
+        sign_in = SignIn(credentials, clock) if credentials.jwt_file else None
+        self.members = Members(endpoints, credentials, sign_in, share=16)
         # Keep-alives have their own connections. Other requests cannot move them back to a failed member.
-        self.keep_alives = Members(endpoints, credentials, share=32)
+        self.keep_alives = Members(endpoints, credentials, sign_in, share=32)
         self.polls = PerProcess(lambda: Slots(share_of_files(4)))
         self.waiters = PerProcess(Waiters)
         self.sequencer = Sequencer(self.members, clock)

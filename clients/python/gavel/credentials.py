@@ -1,4 +1,4 @@
-"""Reads the files with the access token, certificates and key, which may be renewed at any time."""
+"""Reads the files with the access token or JWT, certificates and key, which may be renewed at any time."""
 import base64
 import contextlib
 import logging
@@ -17,6 +17,9 @@ from .errors import GavelError
 RENEWAL_TIME = 3.0
 _BEGIN = re.compile(r'(?:^|(?<=-----)|(?<=\r))[ \t\ufeff]*-----BEGIN ([^-\r\n]+)-----', re.M)
 _TOKEN = re.compile(r'gavel_[0-9a-f]{16}_[0-9a-f]{32,128}', re.I)
+_JWT = re.compile(r'[\w=-]+\.[\w=-]+\.[\w=-]+', re.A)
+_JWT_IN_PATH = re.compile(r'eyJ[\w=-]+\.eyJ')
+LONGEST_JWT = 16 << 10
 _NO_TOKEN = 'must contain exactly one token of the form gavel_ID_SECRET'
 _EMPTY_AND_DENIED = 'is empty, and the cluster denies the request without an access token'
 # OpenSSL gives the second reason if the key has another type than the certificate.
@@ -24,7 +27,7 @@ _MISMATCHES = ('KEY_VALUES_MISMATCH', 'NO_CERTIFICATE_ASSIGNED')
 
 
 def _bad_file(path: str, cause: str) -> GavelError:
-    if '-----BEGIN' in path or _TOKEN.search(path):
+    if '-----BEGIN' in path or _TOKEN.search(path) or _JWT_IN_PATH.search(path):
         return GavelError('bad-file', 'expected the path of a credential file, not its content')
     return GavelError('bad-file', f'{path} {cause}')
 
@@ -83,17 +86,23 @@ class Credentials:
     """Provides the current credentials, or the last usable ones while a file is unusable. It is
     thread-safe."""
 
-    def __init__(self, token_file: str | None, ca: str | None, cert: str | None, cert_key: str | None,
-                 variables: Mapping[str, str]) -> None:
-        environment = variables.get
+    def __init__(self, token_file: str | None, jwt_file: str | None, ca: str | None, cert: str | None,
+                 cert_key: str | None, variables: Mapping[str, str]) -> None:
+        environment, names = variables.get, 'token_file and jwt_file'
+        if not token_file and not jwt_file:
+            token_file, jwt_file = environment('GAVEL_TOKEN_FILE'), environment('GAVEL_JWT_FILE')
+            names = 'GAVEL_TOKEN_FILE and GAVEL_JWT_FILE'
+        if token_file and jwt_file:
+            raise ValueError(f'{names} cannot be used together')
         # The files are read repeatedly, and the program may change its directory.
-        self.token_file, self._ca, self._cert, self._cert_key = (
+        self.token_file, self.jwt_file, self._ca, self._cert, self._cert_key = (
             path and os.path.abspath(path)
-            for path in (token_file or environment('GAVEL_TOKEN_FILE'), ca or environment('GAVEL_CA'),
+            for path in (token_file, jwt_file, ca or environment('GAVEL_CA'),
                          cert or environment('GAVEL_CERT'),
                          cert_key or (None if cert else environment('GAVEL_CERT_KEY'))))
         self.has_tls = bool(self._ca or self._cert)
         self._token: str | None = None
+        self._jwt = ''
         self._tls: tuple[dict[str, str], ssl.SSLContext] | None = None  # This has the texts of the files.
         self._has_worked = self._has_warned_of_list = self._has_warned_of_empty_file = False
         self._accepted_token: str | None = None
@@ -101,7 +110,7 @@ class Credentials:
 
     def __reduce__(self) -> tuple[object, ...]:
         """A pickle has the paths, but no secret."""
-        return Credentials, (self.token_file, self._ca, self._cert, self._cert_key, {})
+        return Credentials, (self.token_file, self.jwt_file, self._ca, self._cert, self._cert_key, {})
 
     def token(self) -> str | None:
         """Another text than a token is also sent, because a proxy or an open cluster may accept it.
@@ -122,6 +131,18 @@ class Credentials:
                 if not self._token:
                     raise
         return self._token
+
+    def jwt(self) -> str:
+        if self.jwt_file:
+            try:
+                text = _read_text(self.jwt_file).strip()
+                if len(text) > LONGEST_JWT or not (text == self._jwt or _JWT.fullmatch(text)):
+                    raise _bad_file(self.jwt_file, 'must contain exactly one JWT of at most 16 KiB')
+                self._jwt = text
+            except GavelError:
+                if not self._jwt:
+                    raise
+        return self._jwt
 
     def tls(self) -> ssl.SSLContext:
         """Reads the files, and returns the same context as before unless they have changed."""
@@ -159,7 +180,7 @@ class Credentials:
         current, rejection = (self._token, self._tls), self._rejection
         if not rejection or rejection[0] != current:
             rejection = self._rejection = current, time.monotonic()
-        has_files = bool(self.token_file or self._cert)
+        has_files = bool(self.token_file or self._cert) and not self.jwt_file
         return has_files and self._has_worked and time.monotonic() < rejection[1] + RENEWAL_TIME
 
     def _warn_of_empty_file(self) -> None:

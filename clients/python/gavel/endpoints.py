@@ -75,6 +75,6 @@ def choose_endpoints(given: str | Sequence[str] | None, credentials: Credentials
                  for text in texts if text.strip()]
     if not endpoints:
         raise ValueError('no endpoints were given')
-    if credentials.token_file and not all(each.is_private() for each in endpoints):
+    if (credentials.token_file or credentials.jwt_file) and not all(each.is_private() for each in endpoints):
         raise ValueError('an access token requires an https://, unix: or loopback endpoint')
     return endpoints

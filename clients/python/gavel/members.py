@@ -5,15 +5,18 @@ import math
 import ssl
 import time
 from dataclasses import dataclass, field
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from .connection import Answer, Connection, Limits, Pool, encode_request
+from .connection import LONGEST_WAIT, Answer, Connection, Limits, Pool, encode_request
 from .credentials import Credentials
 from .endpoints import Endpoint
 from .errors import Cancelled, Conflict, GavelError, LockLost, Unavailable
 from .processes import PerProcess
 from .scheduling import Stop
 from .slots import Slots, share_of_files
+
+if TYPE_CHECKING:
+    from .sign_in import SignIn
 
 PATIENCE = 15.0
 ATTEMPT = 5.0
@@ -69,9 +72,10 @@ def as_final(failure: GavelError) -> GavelError:
 class Members:
     """Sends requests to the members. It is thread-safe, because each request has its own connection."""
 
-    def __init__(self, endpoints: list[Endpoint], credentials: Credentials, share: int) -> None:
+    def __init__(self, endpoints: list[Endpoint], credentials: Credentials, sign_in: 'SignIn | None',
+                 share: int) -> None:
         """The short requests of a Loop get the fraction 1/`share` of the limit on open files."""
-        self.endpoints, self._credentials = endpoints, credentials
+        self.endpoints, self._credentials, self._sign_in = endpoints, credentials, sign_in
         self.slots = PerProcess(lambda: Slots(share_of_files(share)))
         # This is the highest Gavel-Revision received. A race may leave it lower, which is safe.
         self.revision = 0
@@ -100,6 +104,15 @@ class Members:
     async def attempt(self, request: Request, limit: float, stop: Stop) -> Answer:
         """Sends the request to one member, and allows it `limit` seconds of silence. After Unavailable, the
         next attempt goes to another."""
+        if self._sign_in:
+            return await self._sign_in.attempt(self._send, request, limit, stop)
+        return await self._send(request, limit, stop)
+
+    def longest_wait(self) -> float:
+        """Returns the seconds after which a waiter must renew its request."""
+        return self._sign_in.longest_wait() if self._sign_in else LONGEST_WAIT
+
+    async def _send(self, request: Request, limit: float, stop: Stop) -> Answer:
         stop.check()
         at = self.current if request.member is None else request.member
         request.member, attempts = None, request.attempts

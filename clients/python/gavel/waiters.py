@@ -11,7 +11,7 @@ import time
 from collections import deque
 from collections.abc import Iterator
 
-from .connection import LONGEST_WAIT, Answer
+from .connection import Answer
 from .errors import Unavailable
 from .members import ATTEMPT, Members, Request
 from .scheduling import Stop, is_on_loop
@@ -46,14 +46,17 @@ class Waiter:
         def limit(most: float) -> float:
             return max(min(most, end - time.monotonic()), 0.01)
 
-        while not (self.is_seated or self._is_interrupted()) and time.monotonic() < min(self._due(), end):
-            await self._stop.pause(min(self._due(), end) - time.monotonic())
+        def due() -> float:
+            return min(self._renewed_at + (0 if self.is_first else members.longest_wait()), end)
+
+        while not (self.is_seated or self._is_interrupted()) and time.monotonic() < due():
+            await self._stop.pause(due() - time.monotonic())
         is_expected, self._interruptions = self._is_interrupted(), self._stop.interruptions
         self._renewed_at = -math.inf
         if self.is_seated:
             self._request = request
             try:
-                return await members.attempt(request, limit(LONGEST_WAIT), self._stop)
+                return await members.attempt(request, limit(members.longest_wait()), self._stop)
             finally:
                 self._request = None
         if is_expected:
@@ -71,9 +74,6 @@ class Waiter:
     def _is_interrupted(self) -> bool:
         """A keep-alive interrupts the acquire when it finds the lock granted or the session gone."""
         return self._stop.interruptions > self._interruptions
-
-    def _due(self) -> float:
-        return self._renewed_at + (0 if self.is_first else LONGEST_WAIT)
 
 
 class Waiters:

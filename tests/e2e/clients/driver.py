@@ -7,7 +7,8 @@ are in base64. An `entry` is {key, value, content_type, revision}.
 An `error` is "lost", "timeout", "cancelled", "conflict", "unavailable", "own", or else the error's code. It
 comes with `message`, and with `code`, which is the library's own. A driver whose client cannot be constructed
 responds to every order with that error. The library's warnings go to standard error. GAVEL_TEST_AUTHOR and
-GAVEL_TEST_SESSION_NAME set the client's default author and session name.
+GAVEL_TEST_SESSION_NAME set the client's default author and session name. GAVEL_TEST_TOKEN_FILE and
+GAVEL_TEST_JWT_FILE are passed as options.
 
 order `do`                                              events `event`
 hold: names, ttl?, timeout?, shared?, limit?,           held: token, session. lost, as soon as the library

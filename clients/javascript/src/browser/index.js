@@ -57,8 +57,10 @@ function withoutWorker() {
 }
 
 /** @param {ClientOptions} options */
-function settings({endpoints, token, tokenFile, ca, cert, certKey}) {
-    if (tokenFile || ca || cert || certKey) throw new TypeError('tokenFile, ca, cert and certKey are not supported in a browser');
+function settings({endpoints, token, tokenFile, jwtFile, ca, cert, certKey}) {
+    if (tokenFile || jwtFile || ca || cert || certKey) {
+        throw new TypeError('jwtFile, tokenFile, ca, cert and certKey are not supported in a browser');
+    }
     const {protocol, hostname, port} = globalThis.location ?? {};
     const scheme = protocol === 'https:' ? 'https' : 'http';
     endpoints ??= hostname ? `${hostname}:${port || {http: 80, https: 443}[scheme]}` : [];

@@ -75,6 +75,7 @@ function transport(settings, warnOnce) {
         },
         close,
         renew: settings.tokenFile || settings.ca || settings.cert ? renew : undefined,
+        jwt: settings.jwtFile ? () => credentials.jwt() : undefined,
         checkToken: () => credentials.checkToken(),
     };
 }

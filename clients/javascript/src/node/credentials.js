@@ -1,5 +1,5 @@
-// Credentials reads the files of the token, the CA, the certificate and the key. While a file is being replaced and is
-// unusable, its last good contents are used. They are kept in the settings, so that the keeper gets them, too.
+// Credentials reads the files of the token or JWT, the CA, the certificate and the key. While a file is being replaced
+// and is unusable, its last good contents are used. They are kept in the settings, so that the keeper gets them, too.
 
 import {X509Certificate, createPrivateKey} from 'node:crypto';
 import {existsSync, readFileSync, statSync} from 'node:fs';
@@ -11,6 +11,8 @@ import {authoritiesIn, chainIn, hasRevocationList, keyIn, textOf} from './pem.js
 /** @import {LastGood, Settings} from '../platform.js' */
 
 const TOKEN = /^gavel_[\da-f]{16}_[\da-f]{32,128}$/i;
+const JWT = /^[\w=-]+\.[\w=-]+\.[\w=-]+$/, JWT_IN_PATH = /eyJ[\w=-]+\.eyJ/;
+const LONGEST_JWT = 16 << 10;
 const NO_TOKEN = 'must contain exactly one token of the form gavel_ID_SECRET';
 const EMPTY_AND_DENIED = 'is empty, and the cluster denies the request without an access token';
 
@@ -35,6 +37,11 @@ export class Credentials {
             last && !statSync(tokenFile).isFile() ? last : read(tokenFile, (bytes) => tokenIn(bytes, last), true));
         if (!latest) this.#warnOnce?.(`${tokenFile} is empty, so no access token is sent`);
         return latest;
+    }
+
+    jwt() {
+        const {jwtFile = ''} = this.#settings;
+        return this.#latest('jwt', (last) => last && !statSync(jwtFile).isFile() ? last : read(jwtFile, jwtIn)) ?? '';
     }
 
     /** Throws if the token file is the cause of a refusal. */
@@ -107,6 +114,14 @@ function tokenIn(bytes, last = '') {
     return token;
 }
 
+/** @param {Buffer} bytes */
+function jwtIn(bytes) {
+    const jwt = textOf(bytes);
+    if (!jwt) throw new Error('is empty');
+    if (jwt.length > LONGEST_JWT || !JWT.test(jwt)) throw new Error('must contain exactly one JWT of at most 16 KiB');
+    return jwt;
+}
+
 /** @param {string} path @param {(bytes: Buffer) => string} parse */
 function read(path, parse, mayBeEmpty = false) {
     try {
@@ -115,7 +130,7 @@ function read(path, parse, mayBeEmpty = false) {
         return parse(bytes);
     } catch (error) {
         // The message must not reveal a secret that was given in place of a path.
-        if (path.includes('-----BEGIN') || TOKEN.test(path)) {
+        if (path.includes('-----BEGIN') || TOKEN.test(path) || JWT_IN_PATH.test(path)) {
             throw new GavelError('bad-file', 'expected the path of a credential file, not its content');
         }
         const {syscall, message} = Object(error);

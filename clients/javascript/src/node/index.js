@@ -60,22 +60,26 @@ function startWorker() {
 }
 
 /** @param {ClientOptions} options @param {NodeJS.ProcessEnv} variables */
-function settings({endpoints, token, tokenFile, ca, cert, certKey}, variables) {
+function settings({endpoints, token, tokenFile, jwtFile, ca, cert, certKey}, variables) {
     const environment = (/** @type {string} */ name) => variables[name] || undefined;
-    tokenFile ||= token ? undefined : environment('GAVEL_TOKEN_FILE');
+    if (jwtFile && (token || tokenFile)) throw new TypeError(`${token ? 'token' : 'tokenFile'} and jwtFile cannot be used together`);
+    if (!token && !tokenFile && !jwtFile) {
+        [tokenFile, jwtFile] = [environment('GAVEL_TOKEN_FILE'), environment('GAVEL_JWT_FILE')];
+        if (tokenFile && jwtFile) throw new TypeError('GAVEL_TOKEN_FILE and GAVEL_JWT_FILE cannot be used together');
+    }
     certKey ||= cert ? undefined : environment('GAVEL_CERT_KEY');
     cert ||= environment('GAVEL_CERT');
     ca ||= environment('GAVEL_CA');
     // The files are read repeatedly, and the program may change its directory.
-    [tokenFile, ca, cert, certKey] = [tokenFile, ca, cert, certKey].map((path) => path && absolute(path));
+    [tokenFile, jwtFile, ca, cert, certKey] = [tokenFile, jwtFile, ca, cert, certKey].map((path) => path && absolute(path));
     const hasTls = Boolean(ca || cert);
     if (endpoints === undefined && environment('GAVEL_CLUSTER')) {
         throw new TypeError('client libraries do not support GAVEL_CLUSTER: pass the endpoints');
     }
     endpoints ??= environment('GAVEL_ENDPOINTS')
         ?? (!hasTls && existsSync(OWN_SOCKET) ? `unix:${OWN_SOCKET}` : '127.0.0.1');
-    return {endpoints: parseEndpoints(endpoints, hasTls ? 'https' : 'http', Boolean(token || tokenFile)),
-            token, tokenFile, ca, cert, certKey};
+    return {endpoints: parseEndpoints(endpoints, hasTls ? 'https' : 'http', Boolean(token || tokenFile || jwtFile)),
+            token, tokenFile, jwtFile, ca, cert, certKey, signInId: jwtFile && randomId()};
 }
 
 /** @param {number} code */

@@ -26,7 +26,8 @@ let client;
 let unusable;
 try {
     client = new Gavel({clock: () => performance.now() + slept, author: process.env.GAVEL_TEST_AUTHOR,
-                        sessionName: process.env.GAVEL_TEST_SESSION_NAME});
+                        sessionName: process.env.GAVEL_TEST_SESSION_NAME, tokenFile: process.env.GAVEL_TEST_TOKEN_FILE,
+                        jwtFile: process.env.GAVEL_TEST_JWT_FILE});
 } catch (error) {
     unusable = error;
 }

@@ -26,7 +26,8 @@ inboxes: dict[str, queue.Queue[str]] = {}
 
 
 def client_options() -> dict[str, Any]:
-    defaults = {name: os.environ.get(f'GAVEL_TEST_{name.upper()}') for name in ('author', 'session_name')}
+    defaults = {name: os.environ.get(f'GAVEL_TEST_{name.upper()}')
+                for name in ('author', 'session_name', 'token_file', 'jwt_file')}
     return {'clock': lambda: time.monotonic() + slept,
             **{name: value for name, value in defaults.items() if value}}
 

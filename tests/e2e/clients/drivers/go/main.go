@@ -52,9 +52,10 @@ var (
 func main() {
 	began := time.Now()
 	var unusable error
-	client, unusable = gavel.NewWithOptions(gavel.Settings{Clock: func() time.Duration {
+	client, unusable = gavel.NewWithOptions(gavel.Settings{TokenFile: os.Getenv("GAVEL_TEST_TOKEN_FILE"), Clock: func() time.Duration {
 		return time.Since(began) + time.Duration(slept.Load())
-	}}, gavel.DefaultAuthor(os.Getenv("GAVEL_TEST_AUTHOR")), gavel.DefaultSessionName(os.Getenv("GAVEL_TEST_SESSION_NAME")))
+	}}, gavel.DefaultAuthor(os.Getenv("GAVEL_TEST_AUTHOR")), gavel.DefaultSessionName(os.Getenv("GAVEL_TEST_SESSION_NAME")),
+		gavel.JWTFile(os.Getenv("GAVEL_TEST_JWT_FILE")))
 	inboxes, cancels := map[string]chan string{}, map[string]context.CancelFunc{}
 	for orders := json.NewDecoder(os.Stdin); orders.More(); {
 		var o order

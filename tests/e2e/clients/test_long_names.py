@@ -1,0 +1,23 @@
+"""Every client library works with the longest key names."""
+from e2e.clients.driver import SharedSetup, at_one_member, b64
+
+
+@at_one_member
+def test_keys_and_prefixes_may_have_2048_bytes(setup: SharedSetup) -> None:
+    prefix = setup.prefix.ljust(12, 'x') + 'é' * 1016 + '/'
+    keys = [f'{prefix}{number:03}' for number in range(3)]
+    assert len(keys[0].encode()) == 2048
+    driver, file = setup.driver(), str(setup.cluster.folder / f'{setup.language}.cache')
+    driver.send('watch', 'watch', prefix=prefix)
+    driver.take('revision', 'watch')
+    driver.cache(prefix, file=file)
+    for key in keys:
+        revision = driver.ask('put', key=key, value=b64(b'v'))['revision']
+        assert driver.take('revision', 'watch')['changes'] == [{'key': key, 'value': b64(b'v')}]
+    assert driver.ask('get', key=keys[0])['entry']['key'] == keys[0]
+    assert [each['key'] for each in driver.ask('entries', prefix=prefix)['entries']] == keys
+    assert len(driver.ask('history', key=keys[0])['changes']) == 1
+    assert 'error' not in driver.ask('await', cache='cache', revision=revision, timeout=20)
+    assert [each['key'] for each in driver.read()['entries']] == keys
+    assert driver.ask('delete', key=keys[0])['existed']
+    assert driver.ask('put', key=f'{keys[0]}x', value='')['error'] == 'bad-name'
