@@ -5,7 +5,7 @@ import {mergedNotice, mergeForm, writesList} from './conflict.js';
 import {diffView} from './difference.js';
 import {byId, h} from './dom.js';
 import {fromEditorText, toEditorText} from './lines.js';
-import {equivalentCommand, name, radio, reasonInputs} from './parts.js';
+import {abbreviate, equivalentCommand, name, radio, reasonInputs} from './parts.js';
 import {hrefTo} from './places.js';
 import {writeBlocker} from './pulse.js';
 import {focusHeading, redraw, reportOutcome} from './signals.js';
@@ -78,10 +78,10 @@ async function put(draft, text) {
     if (version === null) {
         const isVisible = [...document.forms].some((form) => form.dataset.key === `looking ${key}`);
         if (isVisible) return void redraw();
-        return void reportOutcome([name(key), attempt.mayBeWritten ? ': no response was received, so it may have been saved. ' : ' was not saved. ', h('a', {href: hrefTo('config', key)}, 'Return to your draft')]);
+        return void reportOutcome([name(abbreviate(key)), attempt.mayBeWritten ? ': no response was received, so it may have been saved. ' : ' was not saved. ', h('a', {href: hrefTo('config', key)}, 'Return to your draft')]);
     }
     drafts.delete(key);
-    reportOutcome([name(key), base ? [` was saved as version ${version}. `, h('a', {href: hrefTo('config', key, {at: base.revision})}, `View version ${base.version}`)] : ' was created.']);
+    reportOutcome([name(abbreviate(key)), base ? [` was saved as version ${version}. `, h('a', {href: hrefTo('config', key, {at: base.revision})}, `View version ${base.version}`)] : ' was created.']);
 }
 
 /** Returns the writes since the draft's base, oldest first. @param {Draft} draft @param {Value | null} current @param {Version[]} versions @returns {Write[]} */

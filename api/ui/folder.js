@@ -2,7 +2,7 @@
 
 import {get} from './api.js';
 import {h} from './dom.js';
-import {authorLabel, breadcrumb, filter, nameTitle, partialNotice, searchLink, title} from './parts.js';
+import {abbreviate, authorLabel, breadcrumb, filter, nameTitle, partialNotice, searchLink, title} from './parts.js';
 import {hrefTo} from './places.js';
 import {sortableList} from './sorting.js';
 import {formatCount, formatSize, formatTime, pluralise} from './words.js';
@@ -45,7 +45,7 @@ export const folderView = {
             rows.length === 0 ? h('p', null, folder || prefix ? [`${noKeys} have this prefix.`, searchLink(prefix)] : `${noKeys}.`)
                 : table(rows.map(({key: name, item: {key, keys}, isLive, isDeleted}) =>
                     h('tr', {'data-key': name, class: isDeleted && 'gone'},
-                        h('td', null, h('a', {class: 'name', href: hrefTo('config', name)}, name.slice(folder.length))),
+                        h('td', null, h('a', {class: 'name', href: hrefTo('config', name)}, abbreviate(name.slice(folder.length)))),
                         h('td', {class: 'number few'}, isLive && (key ? formatSize(key.size) : keys !== undefined && pluralise(keys, 'key'))),
                         h('td', {class: 'number date'}, isDeleted ? 'deleted' : isLive && key && formatTime(key.modified_at)),
                         h('td', {class: 'wide line'}, isLive && key && authorLabel(key)), h('td', {class: 'wide line'}, isLive && h('bdi', null, key?.reason))))),

@@ -6,7 +6,7 @@ import {diffView} from './difference.js';
 import {h} from './dom.js';
 import {beginDraft, editor} from './editor.js';
 import {keyTitle} from './folder.js';
-import {actionButton, authorLabel, command, definitionList, link, missingPermission, name, partialNotice, subtitle} from './parts.js';
+import {abbreviate, actionButton, authorLabel, command, definitionList, link, missingPermission, name, partialNotice, subtitle} from './parts.js';
 import {hrefTo} from './places.js';
 import {isAllowed} from './pulse.js';
 import {stableList} from './steady.js';
@@ -34,7 +34,7 @@ const keyChanged = 'The key has changed. Close this dialog and review it again.'
 function confirmRollback(selected, {current, deletion}) {
     const {key, version, revision} = selected;
     confirmAction({
-        title: `Roll back ${key} to version ${version}?`,
+        title: `Roll back ${abbreviate(key)} to version ${version}?`,
         effects: [current ? valueDiff(current, selected) : isEditableText(selected) && diffView(null, selected.text),
             `The value of version ${version} is saved as a new version. Watchers are notified immediately.`,
             `Only this key changes, and only if ${current ? 'no other client changes it first' : 'it still does not exist'}.`],
@@ -43,7 +43,7 @@ function confirmRollback(selected, {current, deletion}) {
         outdated: (/** @type {KeyData} */ data) => (data.current ?? data.deletion)?.revision === (current ?? deletion)?.revision ? '' : keyChanged,
         async execute(reason, headers) {
             const newVersion = await putValue(selected, current, reason || `rollback to version ${version}`, headers);
-            return [name(key), ` was saved as version ${newVersion}, with the value of version ${version}.`];
+            return [name(abbreviate(key)), ` was saved as version ${newVersion}, with the value of version ${version}.`];
         },
     });
 }
@@ -69,7 +69,7 @@ function oldVersion(selected, data) {
 function confirmDeletion(current) {
     const {key, version, revision, session} = current;
     confirmAction({
-        title: `Delete ${key}?`,
+        title: `Delete ${abbreviate(key)}?`,
         effects: [`Version ${version} (${formatSize(current.bytes.length)}) is deleted. Watchers are notified immediately.`,
             'Only this key is deleted, and only if no other client changes it first.',
             session ? ['The key is ephemeral. Its session ', name(session), ' stays open, and its client may not create the key again.'] : 'You can roll the key back for as long as its history is retained.'],
@@ -78,7 +78,7 @@ function confirmDeletion(current) {
         outdated: (/** @type {KeyData} */ data) => data.current?.revision === revision ? '' : keyChanged,
         async execute(reason, headers) {
             await deleteValue(current, reason, headers);
-            return [name(key), ' was deleted.'];
+            return [name(abbreviate(key)), ' was deleted.'];
         },
     });
 }
@@ -152,6 +152,6 @@ export const keyView = {
         const {key, current, schema} = data;
         return [keyTitle(key), h('div', {class: 'beside'}, h('div', null, body(data)),
             h('aside', null, h('div', null, versions(data, query)), current && definitionList([['Type', name(current.type)], ['Size', formatSize(current.bytes.length)], ['Revision', current.revision],
-                schema !== undefined && ['Schema', name(schema)], current.session ? ['Session', link('sessions', current.session)] : false], 'small')))];
+                schema !== undefined && ['Schema', name(abbreviate(schema))], current.session ? ['Session', link('sessions', current.session)] : false], 'small')))];
     },
 };

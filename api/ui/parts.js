@@ -14,8 +14,16 @@ export const title = (...children) => h('h1', {tabindex: -1}, children);
 /** @param {string} text */
 export const name = (text) => h('span', {class: 'name'}, text);
 
+const wholeNameMax = 400, shownAtEachEnd = 64;
+
+/** Omits the middle of a very long name, because names in one list usually differ at their ends. @param {string} text */
+export function abbreviate(text) {
+    const characters = [...text];
+    return characters.length <= wholeNameMax ? text : [...characters.slice(0, shownAtEachEnd), '…', ...characters.slice(-shownAtEachEnd)].join('');
+}
+
 /** @param {string} kind @param {string} text @param {Record<string, string | number | undefined>} [parameters] */
-export const link = (kind, text, parameters) => h('a', {class: 'name', href: hrefTo(kind, text, parameters)}, text);
+export const link = (kind, text, parameters) => h('a', {class: 'name', href: hrefTo(kind, text, parameters)}, abbreviate(text));
 
 /** @param {string} kind @param {string} text */
 export const breadcrumb = (kind, text) => h('nav', {class: 'path', 'aria-label': 'Breadcrumb'}, h('a', {href: hrefTo(kind)}, text));
