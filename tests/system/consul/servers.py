@@ -1,14 +1,15 @@
-"""Runs a single Consul, etcd or ZooKeeper server on loopback."""
+"""Runs a single Consul, etcd, ZooKeeper or HAProxy server on loopback."""
 import contextlib
 import http.client
 import json
+import re
 import socket
 import subprocess
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from e2e.consul.agents import Agent
+from e2e.consul.agents import Agent, ConsulCluster
 from support.asking import ask, await_that
 from support.checkout import ROOT
 from support.ports import free_ports
@@ -56,11 +57,27 @@ def consul(folder: Path) -> Iterator[Agent]:
 
 
 @contextlib.contextmanager
-def etcd(folder: Path) -> Iterator[int]:
+def haproxy(cluster: ConsulCluster) -> Iterator[int]:
+    """Runs the section that docs/consul.md recommends."""
+    port, = free_ports(1)
+    block = re.findall(r'^listen consul\n(?: .*\n)+', (ROOT / 'docs/consul.md').read_text(), re.M)[0]
+    settings = block.replace('127.0.0.1:8500', f'127.0.0.1:{port}')
+    for number, member in enumerate(cluster.members):
+        settings = settings.replace(f'10.0.0.{number + 1}:8500 port 7400',
+                                    f'127.0.0.1:{cluster.agent(number).port} port {member.port}')
+    (cluster.folder / 'haproxy.cfg').write_text(settings)
+    with serving(['/usr/sbin/haproxy', '-db', '-f', cluster.folder / 'haproxy.cfg'],
+                 cluster.folder / 'haproxy.log', lambda: Agent(port).ask('GET', 'kv/?keys').ok):
+        yield port
+
+
+@contextlib.contextmanager
+def etcd(folder: Path, program: Path | None = None) -> Iterator[int]:
     port, peer = free_ports(2)
     clients, peers = f'http://127.0.0.1:{port}', f'http://127.0.0.1:{peer}'
     command = [
-        str(unpacked('usr/bin/etcd')), f'--data-dir={folder}/etcd', f'--initial-cluster=default={peers}',
+        str(program or unpacked('usr/bin/etcd')), f'--data-dir={folder}/etcd',
+        f'--initial-cluster=default={peers}',
         f'--listen-client-urls={clients}', f'--advertise-client-urls={clients}',
         f'--listen-peer-urls={peers}', f'--initial-advertise-peer-urls={peers}']
     with serving(command, folder / 'etcd.log',

@@ -13,30 +13,15 @@ from typing import Any
 
 import pytest
 
-from e2e.consul.agents import Agent, ConsulCluster, output_of
+from e2e.consul.agents import ConsulCluster, output_of
 from support.asking import ask, await_that
-from support.checkout import ROOT
 from support.ports import free_ports
 from support.run import Run
-from system.consul.servers import consul, is_listened_on, serving
+from system.consul.servers import consul, haproxy, is_listened_on, serving
 
 PROGRAMS = '/usr/lib/postgresql/15/bin'
 # initdb refuses to run as root.
 USER: dict[str, Any] = {} if os.geteuid() else {'user': 'postgres', 'group': 'postgres', 'extra_groups': []}
-
-
-@contextlib.contextmanager
-def haproxy(cluster: ConsulCluster) -> Iterator[int]:
-    port, = free_ports(1)
-    block = re.findall(r'^listen consul\n(?: .*\n)+', (ROOT / 'docs/consul.md').read_text(), re.M)[0]
-    settings = block.replace('127.0.0.1:8500', f'127.0.0.1:{port}')
-    for number, member in enumerate(cluster.members):
-        settings = settings.replace(f'10.0.0.{number + 1}:8500 port 7400',
-                                    f'127.0.0.1:{cluster.agent(number).port} port {member.port}')
-    (cluster.folder / 'haproxy.cfg').write_text(settings)
-    with serving(['/usr/sbin/haproxy', '-db', '-f', cluster.folder / 'haproxy.cfg'],
-                 cluster.folder / 'haproxy.log', lambda: Agent(port).ask('GET', 'kv/?keys').ok):
-        yield port
 
 
 class Patroni:
