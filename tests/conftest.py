@@ -59,6 +59,8 @@ def pytest_itemcollected(item):
     folder = item.path.relative_to(ROOT / 'tests').parts[:2]
     if folder[0] == 'system':
         item.add_marker('system')
+    elif folder[0] == 'long':
+        item.add_marker('long')
     elif folder[0] == 'e2e' and not item.get_closest_marker('smoke'):
         item.add_marker('full')
     if folder in ONE_AT_A_TIME:

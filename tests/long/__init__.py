@@ -1,0 +1,1 @@
+"""These tests run only in the long tier."""

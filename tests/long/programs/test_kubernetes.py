@@ -1,0 +1,71 @@
+"""Service account tokens from a real kube-apiserver sign in, as docs/sign-in.md describes."""
+import contextlib
+import json
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from long.programs.kubernetes import ApiServer
+from support.access import AccessCluster
+from support.namespaces import LOOPBACK
+from support.run import Run
+
+pytestmark = pytest.mark.namespace(LOOPBACK)
+
+DENIED = 117  # This is an exit code of gavel.
+
+
+@contextlib.contextmanager
+def trusting_kubernetes(run: Run, rule: str) -> Iterator[tuple[AccessCluster, ApiServer]]:
+    with AccessCluster(run) as cluster, (server := ApiServer(cluster.folder)).running():
+        cluster.deny_by_default()
+        cluster.gavel('sudo policy set apps --config apps/${identity}/=read,write')
+        (cluster.folder / 'jwks.json').write_bytes(server.ask('GET', '/openid/v1/jwks').body)
+        issuer = server.call('GET', '/.well-known/openid-configuration')['issuer']
+        for identity in 'payments', 'team-search':
+            cluster.gavel(f'sudo identity set {identity} --policy apps')
+        cluster.gavel(f'sudo issuer set kubernetes --issuer {issuer} --audience gavel --keys jwks.json '
+                      f'--rule {rule}')
+        yield cluster, server
+
+
+def run_as(cluster: AccessCluster, jwt_file: Path, line: str, code: int = 0) -> str:
+    return cluster.gavel(line, code, GAVEL_JWT_FILE=str(jwt_file), GAVEL_EXIT_CODES='distinct')
+
+
+def expect_refused(cluster: AccessCluster, jwt_file: Path, reason: str) -> None:
+    answer = cluster.anonymous.ask('POST', 'access/sign-in', {'jwt': jwt_file.read_text()})
+    assert (answer.status, answer.json()['code']) == (401, 'invalid-jwt')
+    assert reason in run_as(cluster, jwt_file, 'get apps/payments/motd', DENIED)
+
+
+def test_a_service_account_signs_in_only_from_its_namespace_and_for_this_audience(run: Run) -> None:
+    with trusting_kubernetes(run, 'payments:sub=system:serviceaccount:payments:*') as (cluster, server):
+        for namespace in 'payments', 'payments-test':
+            server.create_namespace(namespace, 'app')
+        jwt_file = server.token_file('payments', 'app')
+        run_as(cluster, jwt_file, 'put apps/payments/motd hello')
+        assert run_as(cluster, jwt_file, 'get apps/payments/motd').strip() == 'hello'
+        run_as(cluster, jwt_file, 'put apps/team-search/motd hello', DENIED)
+
+        expect_refused(cluster, server.token_file('payments', 'app', 'vault'), 'audience')
+        expect_refused(cluster, server.token_file('payments', 'app', None), 'audience')
+        expect_refused(cluster, server.token_file('payments-test', 'app'), 'rule')
+
+        token, = json.loads(cluster.gavel('sudo token ls -o json'))['tokens']
+        assert (token['identity'], token['issuer'], token['subject']) == (
+            'payments', 'kubernetes', 'system:serviceaccount:payments:app')
+
+
+def test_one_rule_maps_each_namespace_to_its_own_identity(run: Run) -> None:
+    rule = 'team-${/kubernetes.io/namespace}:/kubernetes.io/serviceaccount/name=app'
+    with trusting_kubernetes(run, rule) as (cluster, server):
+        server.create_namespace('search', 'app', 'debugger')
+        server.create_namespace('unknown', 'app')
+        jwt_file = server.token_file('search', 'app')
+        assert run_as(cluster, jwt_file, 'access status -o value').strip() == 'team-search'
+        run_as(cluster, jwt_file, 'put apps/team-search/motd hello')
+        run_as(cluster, jwt_file, 'put apps/payments/motd hello', DENIED)
+        expect_refused(cluster, server.token_file('search', 'debugger'), 'rule')
+        expect_refused(cluster, server.token_file('unknown', 'app'), 'identity')
