@@ -21,6 +21,8 @@ x-member: &member
     GAVELD_LISTEN: 0.0.0.0:7400
     GAVELD_PEER_LISTEN: 0.0.0.0:7500
     GAVELD_INSECURE_LISTEN: "true"
+    # Other host names get 421, so that a web page cannot reach the published ports by DNS rebinding.
+    GAVELD_HOSTS: gavel-1,gavel-2,gavel-3
 
 services:
   gavel-1:
