@@ -26,6 +26,7 @@ nav:
       - containers.md
       - security.md
       - access.md
+      - sign-in.md
       - membership.md
       - backup.md
       - recovery.md
