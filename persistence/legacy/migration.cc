@@ -1,17 +1,20 @@
 #include "persistence/legacy/migration.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <string>
 #include <system_error>
 #include <thread>
 #include <utility>
 
+#include "persistence/failure.h"
 #include "persistence/legacy/state_tables.h"
 
 namespace gavel::persistence {
 namespace {
 
 constexpr const char* emptied_folder = "emptied";
+constexpr std::size_t lmdb_key_bytes_max = 511;
 
 // Other threads borrow the tables only for the duration of one call.
 void wait_until_unshared(const std::shared_ptr<StateTables>& tables) {
@@ -64,7 +67,26 @@ std::optional<StorageError> Migration::step(const std::stop_token& stop, const Y
     return error;
 }
 
-// The rename of the first row file is the commit point. After it, the tables are ignored.
+bool Migration::must_precede(std::span<const statemachine::Row> rows) const {
+    return !has_switched_ && std::ranges::any_of(rows, [](const statemachine::Row& row) {
+        return row.key.key.size() > lmdb_key_bytes_max;
+    });
+}
+
+void Migration::switch_now(const YieldHook& yield) {
+    if (has_switched_) return;
+    std::optional<StorageError> error;
+    write_or_terminate(
+        [&] { environment_.retry().run([&] { error = import_tables({}, yield); }); });
+    if (!has_switched_) {
+        end_process(
+            "gaveld: a long key name needs row files, but the migration from LMDB failed: " +
+            (error ? error->what : "the data directory was deleted") +
+            ". Remove this member and rejoin it with an empty data directory.\n");
+    }
+    not_before_ = {};
+}
+
 std::optional<StorageError> Migration::copy_rows(const std::stop_token& stop,
                                                  const YieldHook& yield) {
     // If the folder was deleted, the file would only consume memory.
@@ -78,6 +100,12 @@ std::optional<StorageError> Migration::copy_rows(const std::stop_token& stop,
                             std::to_string(((needed - available) >> 20U) + 1) +
                             " MiB more free space"};
     }
+    return import_tables(stop, yield);
+}
+
+// The rename of the first row file is the commit point. After it, the tables are ignored.
+std::optional<StorageError> Migration::import_tables(const std::stop_token& stop,
+                                                     const YieldHook& yield) {
     const auto state = tables_->snapshot();
     auto error =
         state ? files_.import_state(**state, tables_->replaced(), stop, yield) : state.error();

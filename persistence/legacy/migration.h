@@ -6,6 +6,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <span>
 #include <stop_token>
 
 #include "persistence/state/row_file_backend.h"
@@ -34,6 +35,11 @@ public:
     // Does all the work that is possible now. Throws DiskError. An error is returned only once, and
     // means that the rows are still in LMDB.
     std::optional<StorageError> step(const std::stop_token& stop, const YieldHook& yield);
+    // Returns whether the rows are still in LMDB, and LMDB cannot store one of these.
+    bool must_precede(std::span<const statemachine::Row> rows) const;
+    // Switches to the row files now. Like a commit, it waits for disk space, and terminates the
+    // process if it fails for another reason. The state must be marked with `files_level` or later.
+    void switch_now(const YieldHook& yield);
     void postpone() { not_before_ = Clock::now() + std::chrono::seconds(10); }
 
     // Any thread may call these.
@@ -51,6 +57,7 @@ private:
     std::shared_ptr<StateTables> tables() const;
     bool has_leftovers() const;
     std::optional<StorageError> copy_rows(const std::stop_token& stop, const YieldHook& yield);
+    std::optional<StorageError> import_tables(const std::stop_token& stop, const YieldHook& yield);
     void discard_tables();
 
     StateEnvironment& environment_;

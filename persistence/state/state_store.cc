@@ -35,6 +35,11 @@ struct StateStore::Impl {
         return files;
     }
 
+    // Level 8 can take effect while the migration still waits for its turn or for disk space.
+    bool needs_files_for(std::span<const statemachine::Row> rows) const {
+        return migration != nullptr && migration->must_precede(rows);
+    }
+
     StateEnvironment environment;
     std::shared_ptr<RowFileBackend> files;
     std::unique_ptr<Migration> migration;   // This may be null in a read-only store.
@@ -80,6 +85,10 @@ void StateStore::mark(statemachine::FormatLevel level) {
 
 void StateStore::commit(std::span<const statemachine::Row> rows,
                         const statemachine::Globals& globals, const YieldHook& yield) {
+    if (impl_->needs_files_for(rows)) {
+        mark(globals.level);
+        impl_->migration->switch_now(yield);
+    }
     impl_->backend()->commit(rows, globals, yield);
 }
 
@@ -93,7 +102,12 @@ bool StateStore::replace_within(std::chrono::steady_clock::duration timeout,
                                 const statemachine::Globals& globals) {
     // The mark switches an empty store to row files, so its first state needs no migration.
     if (globals.level >= statemachine::files_level) mark(globals.level);
-    return impl_->backend()->replace_within(timeout, rows, globals);
+    if (!impl_->needs_files_for(rows))
+        return impl_->backend()->replace_within(timeout, rows, globals);
+    // The old rows need no copy, because the new file replaces them.
+    const bool is_replaced = impl_->files->replace_within(timeout, rows, globals);
+    impl_->migration->update_source();
+    return is_replaced;
 }
 
 // ---- Row files ----------------------------------------------------------------------------------

@@ -46,7 +46,8 @@ public:
     DiskFullRetry& room_wait() const;
 
     // Durable when it returns: every row and the globals (with the applied slot), or nothing.
-    // `rows` hold each key at most once, sorted by key.
+    // `rows` hold each key at most once, sorted by key. If one is too long for LMDB, the state
+    // moves to row files first.
     void commit(
         std::span<const statemachine::Row> rows, const statemachine::Globals& globals,
         const YieldHook& yield = [] {});

@@ -131,6 +131,57 @@ TEST_F(MigratingState, RemovesTheTemporaryFolderThatACrashLeft) {
     EXPECT_FALSE(std::filesystem::exists(path_of("emptied")));
 }
 
+// Level 8 has taken effect, but the migration has not had its turn.
+class LongKeyBeforeMigration : public StateInFiles {
+protected:
+    void SetUp() override { replace(many(30, 1'000)); }
+
+    statemachine::Globals globals() const {
+        return {.applied = slot, .level = statemachine::long_names_level};
+    }
+    void commit_a_name_of(std::size_t size) {
+        const auto rows = rows_for({{std::string(size, 'k'), 1}});
+        store().commit(rows, globals());
+    }
+};
+
+TEST_F(LongKeyBeforeMigration, MovesTheStateToRowFilesOnlyIfLmdbCannotStoreIt) {
+    commit_a_name_of(511);
+    EXPECT_FALSE(store().is_in_files());
+
+    commit_a_name_of(512);
+
+    EXPECT_TRUE(store().is_in_files());
+    expect_model(open());
+    EXPECT_EQ(store().replaced(), 1U);
+    EXPECT_EQ(store().marked(), statemachine::long_names_level);
+}
+
+TEST_F(LongKeyBeforeMigration, LeavesTheTablesToAnOpenSnapshot) {
+    auto snapshot = store().snapshot().value();
+    const Model before = model;
+
+    commit_a_name_of(statemachine::key_name_bytes_max);
+
+    EXPECT_TRUE(read_whole(*snapshot) == before);
+    snapshot.reset();
+    tidy();
+    expect_model(open());
+}
+
+TEST_F(LongKeyBeforeMigration, GoesDirectlyIntoARowFileWithASnapshot) {
+    model.clear();
+    const auto rows = rows_for({{std::string(statemachine::key_name_bytes_max, 'k'), 1}});
+
+    store().replace(rows, globals());
+
+    EXPECT_TRUE(store().is_in_files());
+    EXPECT_THAT(names(), ElementsAre("1-1.rows"));
+    commit_a_name_of(1);
+    expect_model(open());
+    EXPECT_EQ(store().replaced(), 2U);
+}
+
 // The parameter is the level that the directory was created with.
 class FirstState : public StateInFiles,
                    public testing::WithParamInterface<statemachine::FormatLevel> {
