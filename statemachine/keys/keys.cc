@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "base/invariant.h"
+#include "statemachine/consul/held_keys.h"
 #include "statemachine/keys/long_names.h"
 #include "statemachine/rows/row_hash.h"
 
@@ -200,6 +201,7 @@ void Keys::change(Step& step, PackedKey* at, const KeyChange& change) {
     const auto& before = change.before;
     const auto after = versions_.note(step, before, change.after);
     if (before) pins_.on_replaced(before, step.revision);
+    count_held_key(step, sessions_, before, after);
     // Not kept with each key: its past has just been hashed, so the value is in the cache.
     const std::uint64_t replaced = before ? row_hash(key_view_of(*before)) : 0;
     if (before) leave(*at);

@@ -7,11 +7,27 @@
 #include "base/invariant.h"
 
 namespace gavel::statemachine {
+namespace {
+
+std::size_t common_prefix_size(std::string_view one, std::string_view other) {
+    return static_cast<std::size_t>(std::ranges::mismatch(one, other).in1 - one.begin());
+}
+
+}  // namespace
 
 FairShare::Node& FairShare::Node::child(char byte) {
     auto& found = children[static_cast<unsigned char>(byte)];
     if (!found) found = std::make_unique<Node>();
     return *found;
+}
+
+// Moves the node's contents to a new child, which gets the rest of the stem.
+void FairShare::Node::shorten_stem(std::size_t size) {
+    if (size == stem.size()) return;
+    Node rest{weight, true, stem.substr(size + 1), std::exchange(children, {}),
+              std::exchange(items, {})};
+    child(stem[size]) = std::move(rest);
+    stem = stem.substr(0, size);
 }
 
 void FairShare::Node::merge() {
@@ -20,6 +36,7 @@ void FairShare::Node::merge() {
         items.merge(node->items);
     }
     children.clear();
+    stem = std::string();
     is_split = false;
 }
 
@@ -36,6 +53,11 @@ std::uint8_t FairShare::category_of(const Subject& subject) {
 void FairShare::split_if_heavy(Node& node, std::size_t depth) {
     if (node.is_split || node.weight <= group_weight_) return;
     node.is_split = true;
+    std::string_view stem = node.items.begin()->name.substr(depth);
+    for (const Item& item : node.items)
+        stem = stem.substr(0, common_prefix_size(stem, item.name.substr(depth)));
+    node.stem = stem;
+    depth += stem.size();
     for (const Item& item : std::exchange(node.items, {})) {
         Node& target = item.name.size() == depth ? node : node.child(item.name[depth]);
         if (&target != &node) target.weight += item.weight;
@@ -48,7 +70,10 @@ void FairShare::add(const Item& item) {
     root_.weight += item.weight;
     Node* node = &root_.child(static_cast<char>(item.category));
     std::size_t depth = 0;
-    for (; node->is_split && depth < item.name.size(); ++depth) {
+    for (; node->is_split; ++depth) {
+        node->shorten_stem(common_prefix_size(node->stem, item.name.substr(depth)));
+        depth += node->stem.size();
+        if (depth == item.name.size()) break;
         node->weight += item.weight;
         node = &node->child(item.name[depth]);
     }
@@ -67,6 +92,7 @@ void FairShare::remove_together(std::span<const Item> items) {
         node->weight -= weight;
         // Merging only at half a group keeps a node from splitting and merging in turns.
         if (node->is_split && node->weight <= group_weight_ / 2) node->merge();
+        depth += node->stem.size();
         if (!node->is_split || depth == name.size()) break;
         Node& child = node->child(name[depth]);
         if (child.weight == weight) {
@@ -90,7 +116,9 @@ FairShare::Victims FairShare::victims() {
     invariant(root_.weight > 0, "an empty share has no victims");
     Victims victims;
     Node* node = root_.heaviest_child().second.get();
-    while (node->weight > group_weight_ && !node->children.empty()) {
+    while (node->weight > group_weight_) {
+        victims.prefix += node->stem;
+        if (node->children.empty()) break;
         std::uint64_t own_weight = node->weight;
         for (const auto& [byte, child] : node->children) own_weight -= child->weight;
         const auto& [byte, heaviest] = node->heaviest_child();

@@ -55,16 +55,20 @@ public:
 
 private:
     // A node holds all items with its prefix until they outweigh a group. It is then split: it
-    // keeps the items whose name equals the prefix, and passes the others to its children.
+    // keeps the items whose name ends with its stem, and passes the others to its children.
     struct Node {
         using Children = boost::container::flat_map<unsigned char, std::unique_ptr<Node>>;
 
         std::uint64_t weight{};  // This includes the children.
         bool is_split{};
+        // The names below a split node all continue with these bytes. This saves a long name one
+        // node for each of its bytes.
+        std::string stem{};
         Children children{};
         absl::btree_set<Item> items{};
 
         Node& child(char byte);
+        void shorten_stem(std::size_t size);
         void merge();
         const Children::value_type& heaviest_child() const;
     };

@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "statemachine/containers/prefixes.h"
+#include "statemachine/limits.h"
 
 namespace gavel::statemachine {
 namespace {
@@ -20,8 +21,12 @@ std::uint64_t pinned_bytes(const KeyValue& value) {
 }  // namespace
 
 FairShare::Item ListPins::item(std::string_view prefix, Revision revision, const Pin& pin) {
-    return {
-        .age = pin.readers > 0 ? 1U : 0U, .name = prefix, .serial = revision, .weight = pin.bytes};
+    // bytes_per_pin includes a prefix of up to name_bytes_max bytes.
+    const std::size_t excess = prefix.size() - std::min(prefix.size(), name_bytes_max);
+    return {.age = pin.readers > 0 ? 1U : 0U,
+            .name = prefix,
+            .serial = revision,
+            .weight = pin.bytes + excess};
 }
 
 bool ListPins::set_readers(std::string_view prefix, Revision revision,

@@ -52,7 +52,15 @@ std::string random_short_name(Prng& prng) {
     return name;
 }
 
-TEST(FairShare, ChoosesVictimsByItsContentsAlone) {
+// These names share long runs of bytes, and differ or end in the middle of them.
+std::string random_name_with_runs(Prng& prng) {
+    std::string name;
+    for (auto runs = prng.below(4); runs > 0; --runs)
+        name.append(prng.chance(85) ? 8 : prng.below(8), prng.chance(80) ? 'a' : 'b');
+    return name;
+}
+
+void expect_victims_by_definition(std::string (*random_name)(Prng&)) {
     for (std::uint64_t seed = 1; seed <= 10; ++seed) {
         Prng prng(seed);
         const std::uint64_t group_weight = 8 * seed;
@@ -61,7 +69,7 @@ TEST(FairShare, ChoosesVictimsByItsContentsAlone) {
         ShareItems items;
         for (Revision age = 1; age <= 600; ++age) {
             const FairShare::Item item{.age = prng.below(age),
-                                       .name = names.emplace_back(random_short_name(prng)),
+                                       .name = names.emplace_back(random_name(prng)),
                                        .serial = age,
                                        .weight = prng.between(1, 12)};
             share.add(item);
@@ -77,6 +85,14 @@ TEST(FairShare, ChoosesVictimsByItsContentsAlone) {
             for (const auto& item : removed) items.erase(item);
         }
     }
+}
+
+TEST(FairShare, ChoosesVictimsByItsContentsAlone) {
+    expect_victims_by_definition(random_short_name);
+}
+
+TEST(FairShare, ChoosesTheSameVictimsAmongNamesWithLongCommonParts) {
+    expect_victims_by_definition(random_name_with_runs);
 }
 
 Subject key_named(std::string_view name) { return {Subject::Kind::key, name}; }

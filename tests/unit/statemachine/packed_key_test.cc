@@ -12,7 +12,7 @@ namespace gavel::statemachine {
 namespace {
 
 KeyValue key_with_every_field() {
-    return {.key = std::string(name_bytes_max, 'k'),
+    return {.key = std::string(key_name_bytes_max, 'k'),
             .value = "value",
             .content_type = "text/plain",
             .author = "deploy",
@@ -41,11 +41,12 @@ TEST(PackedKey, ReturnsEveryFieldAndSharesTheValue) {
 
     EXPECT_EQ(*key->copy(), value);
     EXPECT_EQ(key->copy()->value.view().data(), value.value.view().data());
-    EXPECT_EQ(key->bytes(), name_bytes_max + 5);
+    EXPECT_EQ(key->bytes(), key_name_bytes_max + 5);
 }
 
 TEST(PackedKey, HasANameOfAnySize) {
-    for (std::string name; name.size() <= name_bytes_max; name += static_cast<char>(name.size()))
+    for (std::string name; name.size() <= key_name_bytes_max;
+         name += static_cast<char>(name.size()))
         ASSERT_EQ(PackedKey::create(name)->name(), name);
 }
 

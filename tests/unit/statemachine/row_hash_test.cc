@@ -54,9 +54,9 @@ TEST(RowHash, DependsOnEachFieldThatConsulBrought) {
     expect_told_apart<HistoryGap>(
         {}, {[](HistoryGap& g) { g.kind = HistoryGap::Kind::key_history; },
              [](HistoryGap& g) { g.pattern = "x"; }, [](HistoryGap& g) { g.through = 1; }});
-    expect_told_apart<KeyDelay>({},
-                                {[](KeyDelay& d) { d.key = "x"; }, [](KeyDelay& d) { d.begun = 1; },
-                                 [](KeyDelay& d) { d.delay = 1; }});
+    expect_told_apart<KeyDelay>(
+        {}, {[](KeyDelay& d) { d.key = "x"; }, [](KeyDelay& d) { d.begun = 1; },
+             [](KeyDelay& d) { d.delay = 1; }, [](KeyDelay& d) { d.owner = 1; }});
 }
 
 TEST(RowHash, DependsOnEachFieldOfALock) {
@@ -68,7 +68,8 @@ TEST(RowHash, DependsOnEachFieldOfALock) {
          [](Lock& l) { l.last_release->reason = ReleaseReason::session_expired; },
          [](Lock& l) { l.last_release->author = "x"; },
          [](Lock& l) { l.last_release->comment = "x"; }, [](Lock& l) { l.delay = 1; },
-         [](Lock& l) { l.delayed_at = 1; }, [](Lock& l) { l.delayed_since = 1; }});
+         [](Lock& l) { l.delayed_at = 1; }, [](Lock& l) { l.delayed_since = 1; },
+         [](Lock& l) { l.delay_ends = 1; }, [](Lock& l) { l.delay_owner = 1; }});
 }
 
 TEST(RowHash, DependsOnEachFieldOfAHolder) {
@@ -294,6 +295,44 @@ TEST(RowHash, DependsOnEachFieldOfAQuota) {
              [](Quota& q) { q.bounds.bytes = 1; }, [](Quota& q) { q.bounds.keys = 0; },
              [](Quota& q) { q.bounds.keys = 1; }, [](Quota& q) { q.bounds.sessions = 0; },
              [](Quota& q) { q.bounds.sessions = 1; }});
+}
+
+template <class T>
+std::vector<std::function<void(T&)>> with_each_limit() {
+    std::vector<std::function<void(T&)>> variations;
+    for (const auto limit : {&Allowance::sessions, &Allowance::idempotency_keys, &Allowance::waits,
+                             &Allowance::streams, &Allowance::rate, &Allowance::locks,
+                             &Allowance::lock_bytes, &Allowance::lock_delays, &Allowance::clients,
+                             &Allowance::tokens, &Allowance::registrations})
+        variations.emplace_back([limit](T& record) { record.allowance.*limit = 1; });
+    return variations;
+}
+
+TEST(RowHash, DependsOnEachLimitAndOnWhichRuleIsATemplate) {
+    expect_told_apart<Identity>({}, with_each_limit<Identity>());
+    expect_told_apart<Policy>({}, with_each_limit<Policy>());
+    expect_told_apart<Policy>({.rules = {{}, {}}},
+                              {[](Policy& p) { p.rules[0].is_template = true; },
+                               [](Policy& p) { p.rules[1].is_template = true; }});
+}
+
+TEST(RowHash, DependsOnEachFieldOfAnIssuerAndOfATokensOrigin) {
+    expect_told_apart<Issuer>(
+        {.rules = {{.claims = {{}}}}},
+        {[](Issuer& i) { i.name = "x"; }, [](Issuer& i) { i.issuer = "x"; },
+         [](Issuer& i) { i.audience = "x"; }, [](Issuer& i) { i.keys = "x"; },
+         [](Issuer& i) { i.rules.clear(); }, [](Issuer& i) { i.rules[0].claims.clear(); },
+         [](Issuer& i) { i.rules[0].claims[0].claim = "x"; },
+         [](Issuer& i) { i.rules[0].claims[0].pattern = "x"; },
+         [](Issuer& i) { i.rules[0].identity = "x"; }, [](Issuer& i) { i.token_ttl = 1; },
+         [](Issuer& i) { i.revision = 1; }});
+    expect_told_apart<AccessToken>(
+        {.origin = SignInOrigin{}},
+        {[](AccessToken& t) { t.origin.reset(); },
+         [](AccessToken& t) { t.origin = SignInOrigin{.issuer = "x"}; },
+         [](AccessToken& t) { t.origin = SignInOrigin{.subject = "x"}; },
+         [](AccessToken& t) { t.origin = SignInOrigin{.jwt_digest = "x"}; },
+         [](AccessToken& t) { t.replaces = 1; }});
 }
 
 TEST(StateHash, DependsOnEverythingThatBelongsToNoRow) {
