@@ -29,6 +29,13 @@ std::map<std::string, std::vector<std::string>> tokens_by_identity(
     return tokens;
 }
 
+std::vector<std::string> identities_of(const statemachine::Issuer& issuer) {
+    std::vector<std::string> identities;
+    identities.reserve(issuer.rules.size());
+    for (const auto& rule : issuer.rules) identities.push_back(rule.identity);
+    return identities;
+}
+
 }  // namespace
 
 std::string access_report_text(const statemachine::AccessState& access_state) {
@@ -53,6 +60,10 @@ std::string access_report_text(const statemachine::AccessState& access_state) {
         text += "    - policy " + name + ": " +
                 (policy->is_operator ? "administrator" : one_line(rules.dump())) + '\n';
     }
+    for (const auto& [name, issuer] : access_state.issuers) {
+        text += "    - issuer " + name + ": " + one_line(issuer->issuer) +
+                listed("identities", identities_of(*issuer)) + '\n';
+    }
     return text + '\n';
 }
 
@@ -68,6 +79,10 @@ void add_access_report(const statemachine::AccessState& access_state, nlohmann::
         auto listed = nlohmann::json::parse(document_of(*identity), nullptr, false);
         listed["tokens"] = tokens[name];
         access["identities"].push_back(std::move(listed));
+    }
+    for (const auto& [name, issuer] : access_state.issuers) {
+        access["issuers"].push_back(
+            {{"name", name}, {"issuer", issuer->issuer}, {"identities", identities_of(*issuer)}});
     }
 }
 
