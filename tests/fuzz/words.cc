@@ -38,12 +38,17 @@ void read_times(std::string_view text) {
 }
 
 void read_names(std::string_view text) {
-    if (const auto name = api::decode_name(text)) {
-        demand(!api::check_name(*name) && !api::check_prefix(*name), "a name is a prefix");
-        demand(name->size() <= 400 && valid_utf8(*name), "a name is a short text");
+    if (const auto name = api::decode_key_name(text)) {
+        demand(!api::check_key_name(*name) && !api::check_key_prefix(*name), "a name is a prefix");
+        demand(name->size() <= 2'048 && valid_utf8(*name), "a key name is a bounded text");
     }
-    if (const auto prefix = api::decode_prefix(text)) {
-        demand(!api::check_prefix(*prefix), "a decoded prefix is one");
+    if (const auto name = api::decode_lock_name(text)) {
+        demand(!api::check_lock_name(*name) && !api::check_lock_prefix(*name),
+               "a name is a prefix");
+        demand(name->size() <= 400 && valid_utf8(*name), "a lock name is a short text");
+    }
+    if (const auto prefix = api::decode_key_prefix(text)) {
+        demand(!api::check_key_prefix(*prefix), "a decoded prefix is one");
     }
     if (!api::check_content_type(text)) demand(!api::check_label(text), "a type is a label");
     constexpr std::array<std::string_view, 3> known{"key", "wait", "limit"};

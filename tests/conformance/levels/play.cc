@@ -23,10 +23,12 @@ std::string word_of(const std::string& bytes) {
     return bytes.empty() ? "-" : boost::algorithm::hex_lower(bytes);
 }
 
-// One alternative of RowValue stands for a deleted row, and four share the access table.
-template <class Table>
+// One alternative of RowValue stands for a deleted row, and four share the access table. The
+// issuers of level 8 are a fifth.
+template <class Table, class Of = Limits>
 constexpr std::size_t count_tables() {
-    return std::variant_size_v<RowValue> - (requires { Table::access; } ? 4 : 1);
+    return std::variant_size_v<RowValue> - (requires { Table::access; } ? 4 : 1) -
+           (requires { &Of::issuers; } ? 1 : 0);
 }
 
 class Player {
@@ -89,7 +91,7 @@ private:
     }
 
     void execute(const std::string& bytes) {
-        const auto entry = proto::decode_entry(bytes);
+        const auto entry = decode_for(machine_->globals(), bytes);
         if (!entry) {
             std::cout << " undecodable\n";
             return;

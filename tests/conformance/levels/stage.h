@@ -7,8 +7,13 @@
 #include <utility>
 #include <vector>
 
+#include "proto/codec.h"
 #include "statemachine/limits.h"
+#include "statemachine/state.h"
 #include "statemachine/types.h"
+#if __has_include("statemachine/keys/long_names.h")
+#include "statemachine/keys/long_names.h"
+#endif
 
 // This header holds what gavel-draw and gavel-play must agree on. It must compile with the sources
 // of every level.
@@ -55,7 +60,7 @@ inline constexpr auto timed_limits =
          {"idempotency_ms", &Limits::idempotency_ms},
          {"idempotency_least_ms", &Limits::idempotency_least_ms}});
 inline constexpr std::size_t access_limits = 4;
-inline constexpr std::size_t sequence_limits = 6;
+inline constexpr std::size_t sequence_limits = 8;
 static_assert(sizeof(Limits) <= 8 * (counted_limits.size() + timed_limits.size() + access_limits +
                                      sequence_limits),
               "a new limit needs its name here");
@@ -87,7 +92,21 @@ void for_each_sequence_limit(Visit visit) {
         visit("retained_history_bytes", &Of::retained_history_bytes);
         visit("retained_history_ms", &Of::retained_history_ms);
         visit("history_gaps", &Of::history_gaps);
+        visit("operator_reserve", &Of::operator_reserve);
+        visit("issuers", &Of::issuers);
     }
+}
+
+// The recordings of levels 1 to 7 have key names of 401 bytes, which their programs cannot decode.
+// This build must reject them as long as the state has such a level.
+inline auto decode_for([[maybe_unused]] const statemachine::Globals& globals,
+                       const std::string& bytes) {
+    auto entry = proto::decode_entry(bytes);
+#if __has_include("statemachine/keys/long_names.h")
+    if (entry && statemachine::has_long_key_name(entry->command))
+        entry = proto::decode_entry(bytes, globals.level);
+#endif
+    return entry;
 }
 
 inline std::vector<statemachine::Member> initial_members() {

@@ -89,6 +89,7 @@ TEST(EntryCodec, RefusesTextBeyondItsLimit) {
     };
     const std::string label(label_bytes_max + 1, 'l');
     const std::string name(name_bytes_max + 1, 'n');
+    const std::string key(key_name_bytes_max + 1, 'k');
     const std::string metadata(metadata_bytes_max + 1, 'm');
 
     EXPECT_TRUE(refused(OpenSession{.name = label}));
@@ -103,23 +104,24 @@ TEST(EntryCodec, RefusesTextBeyondItsLimit) {
     EXPECT_TRUE(refused(ReleaseLock{.name = "l", .author = label}));
     EXPECT_TRUE(refused(LeaveQueue{.name = name}));
     EXPECT_TRUE(refused(EndLockDelay{.name = name}));
-    EXPECT_TRUE(refused(PutKey{.key = name}));
+    EXPECT_TRUE(refused(PutKey{.key = key}));
     EXPECT_TRUE(refused(PutKey{.key = "k", .value = std::string(value_bytes_max + 1, 'v')}));
     EXPECT_TRUE(refused(PutKey{.key = "k", .content_type = label}));
     EXPECT_TRUE(refused(PutKey{.key = "k", .author = label}));
-    EXPECT_TRUE(refused(DeleteKey{.key = name}));
+    EXPECT_TRUE(refused(DeleteKey{.key = key}));
     EXPECT_TRUE(refused(DeleteKey{.key = "k", .author = label}));
     EXPECT_TRUE(refused(DeleteKey{.key = "k", .guard = Guard{.lock = name}}));
-    EXPECT_TRUE(refused(DeletePrefix{.key = name}));
+    EXPECT_TRUE(refused(DeletePrefix{.key = key}));
     EXPECT_TRUE(refused(DeletePrefix{.key = "k", .author = label}));
     const std::string value(value_bytes_max + 1, 'v');
-    EXPECT_TRUE(refused(Transact{.compares = {{.name = name}}}));
+    EXPECT_TRUE(refused(Transact{.compares = {{.name = key}}}));
+    EXPECT_TRUE(refused(Transact{.compares = {{.kind = Compare::Kind::token, .name = name}}}));
     EXPECT_TRUE(refused(Transact{.compares = {{.name = "k", .value = value}}}));
-    EXPECT_TRUE(refused(Transact{.then = {PutOperation{.key = name}}}));
+    EXPECT_TRUE(refused(Transact{.then = {PutOperation{.key = key}}}));
     EXPECT_TRUE(refused(Transact{.then = {PutOperation{.key = "k", .value = value}}}));
     EXPECT_TRUE(refused(Transact{.then = {PutOperation{.key = "k", .content_type = label}}}));
-    EXPECT_TRUE(refused(Transact{.otherwise = {DeleteOperation{.key = name}}}));
-    EXPECT_TRUE(refused(Transact{.otherwise = {GetOperation{name}}}));
+    EXPECT_TRUE(refused(Transact{.otherwise = {DeleteOperation{.key = key}}}));
+    EXPECT_TRUE(refused(Transact{.otherwise = {GetOperation{key}}}));
     EXPECT_TRUE(refused(Transact{.author = label}));
     EXPECT_FALSE(refused(SetSchema{.text = std::string(schema_bytes_max, 't')}));
     EXPECT_TRUE(refused(SetSchema{.text = std::string(schema_bytes_max + 1, 't')}));
@@ -127,6 +129,51 @@ TEST(EntryCodec, RefusesTextBeyondItsLimit) {
     Entry entry = entry_sample(EndSession{1});
     entry.idempotency->key = std::string(idempotency_key_bytes_max + 1, 'i');
     EXPECT_TRUE(decode_entry(encode(entry)).has_error());
+}
+
+TEST(EntryCodec, HoldsIssuersAndSignInsToTheirLimits) {
+    for (const std::size_t more : {0U, 1U}) {
+        const auto text = [more](std::size_t most) { return std::string(most + more, 'x'); };
+        const auto time = [more](DurationMs most) { return most + static_cast<DurationMs>(more); };
+        const std::string name = text(access_name_bytes_max), field = text(issuer_text_bytes_max);
+        const std::string digest(token_digest_bytes, 'd');
+        const auto with_rule = [](const ClaimRule& rule) {
+            return SetIssuer{{.name = "n", .rules = {rule}}};
+        };
+        const std::vector<AccessChange> changes{
+            SetIssuer{{.name = name}},
+            SetIssuer{{.name = "n", .issuer = field}},
+            SetIssuer{{.name = "n", .audience = field}},
+            SetIssuer{{.name = "n", .keys = text(issuer_keys_bytes_max)}},
+            SetIssuer{{.name = "n", .rules = std::vector<ClaimRule>(rules_per_issuer_max + more)}},
+            SetIssuer{{.name = "n", .token_ttl = time(sign_in_ttl_ms_max)}},
+            with_rule({.claims = std::vector<ClaimPattern>(claims_per_rule_max + more)}),
+            with_rule({.claims = {{.claim = field}}}),
+            with_rule({.claims = {{.pattern = field}}}),
+            with_rule({.identity = field}),
+            RemoveIssuer{name},
+            SignIn{1, text(token_digest_bytes), "i", {"n", "s", digest}},
+            SignIn{1, digest, name, {"n", "s", digest}},
+            SignIn{1, digest, "i", {name, "s", digest}},
+            SignIn{1, digest, "i", {"n", text(subject_bytes_max), digest}},
+            SignIn{1, digest, "i", {"n", "s", text(token_digest_bytes)}},
+            RotateToken{1, text(token_digest_bytes)},
+            RotateToken{1, digest, time(rotation_grace_ms_max)}};
+        for (std::size_t i = 0; i < changes.size(); ++i) {
+            const auto decoded = decode_entry(encode(entry_sample(ChangeAccess{changes[i]})));
+            EXPECT_EQ(decoded.has_value(), more == 0) << i;
+        }
+    }
+}
+
+TEST(EntryCodec, FitsTheLargestIssuerIntoOneCommand) {
+    const std::string text(issuer_text_bytes_max, 'x');
+    const ClaimRule rule{std::vector<ClaimPattern>(claims_per_rule_max, {text, text}), text};
+    const Issuer issuer{std::string(access_name_bytes_max, 'n'), text, text,
+                        std::string(issuer_keys_bytes_max, 'k'),
+                        std::vector<ClaimRule>(rules_per_issuer_max, rule)};
+
+    EXPECT_LE(encode(entry_sample(ChangeAccess{SetIssuer{issuer}})).size(), command_bytes_max);
 }
 
 TEST(EntryCodec, RefusesATransactionOfTooManyParts) {
@@ -144,7 +191,7 @@ TEST(EntryCodec, RefusesATransactionOfTooManyParts) {
 
 TEST(EntryCodec, TakesTextUpToItsLimit) {
     const Entry entry =
-        entry_sample(PutKey{.key = std::string(name_bytes_max, 'k'),
+        entry_sample(PutKey{.key = std::string(key_name_bytes_max, 'k'),
                             .value = std::string(value_bytes_max, 'v'),
                             .content_type = std::string(label_bytes_max, 'c'),
                             .author = std::string(label_bytes_max, 'a'),

@@ -25,7 +25,7 @@ SharedKey any_key(Prng& prng) {
         return prng.below(4) == 0 ? 0 : prng.below(UINT64_MAX) >> prng.below(64);
     };
     return std::make_shared<const KeyValue>(
-        KeyValue{.key = text(statemachine::name_bytes_max),
+        KeyValue{.key = text(statemachine::key_name_bytes_max),
                  .value = text(300),
                  .content_type = text(statemachine::label_bytes_max),
                  .author = text(statemachine::label_bytes_max),

@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <string>
+#include <vector>
+
 #include "proto/codec.h"
 
 namespace gavel::proto {
@@ -65,6 +68,61 @@ TEST(CodecAtLevelSeven, RejectsTheAdditionsOfLevelEight) {
         EXPECT_FALSE(decode_entry(bytes, 7));
         EXPECT_EQ(decode_entry(bytes, 8).value(), entry);
     }
+}
+
+void expect_needs_level_8(const Command& command) {
+    const Entry entry{.command = command};
+    EXPECT_FALSE(encode_at(7, entry)) << command.index();
+    const std::string bytes = encode_at(8, entry).value();
+    EXPECT_FALSE(decode_entry(bytes, 7)) << command.index();
+    EXPECT_EQ(decode_entry(bytes, 8).value(), entry) << command.index();
+}
+
+std::vector<Command> commands_with_a_key_name_of(std::size_t size) {
+    const std::string name(size, 'k');
+    return {PutKey{.key = name},
+            DeleteKey{.key = name},
+            DeletePrefix{.key = name},
+            ErasePast{name},
+            RollBack{.target = name},
+            SetQuota{.prefix = name},
+            SetSchema{.prefix = name},
+            Transact{.compares = {{.name = "k"}, {.name = name}}},
+            Transact{.then = {GetOperation{"k"}, PutOperation{.key = name}}},
+            Transact{.then = {DeleteOperation{.key = name}}},
+            Transact{.otherwise = {GetOperation{name}}},
+            ConsulTransact{{{.key = "k"}, {.key = name}}},
+            ChangeAccess{SetPolicy{{"p", {{Realm::config, name, verb::read}}}}}};
+}
+
+TEST(CodecAtLevelSeven, TakesKeyNamesOf400BytesAndLevelEightOf2048) {
+    for (const Command& command : commands_with_a_key_name_of(400))
+        EXPECT_TRUE(decode_entry(encode(Entry{.command = command}), 7)) << command.index();
+    for (const std::size_t size : {401U, 2'048U}) {
+        for (const Command& command : commands_with_a_key_name_of(size))
+            expect_needs_level_8(command);
+    }
+    for (const Command& command : commands_with_a_key_name_of(2'049))
+        EXPECT_FALSE(decode_entry(encode(Entry{.command = command}), 8)) << command.index();
+}
+
+TEST(CodecAtLevelSeven, RejectsSignInTemplatesAndTheLimitsOfLevelEight) {
+    const std::string digest(token_digest_bytes, 'd');
+    std::vector<AccessChange> changes{
+        SetIssuer{{.name = "n"}},
+        RemoveIssuer{"n"},
+        SignIn{1, digest, "i", {"n", "s", digest}},
+        RotateToken{1, digest},
+        SetPolicy{{"p", {{Realm::config, "${identity}", verb::read, true}}}},
+        SetPolicy{{.name = "p", .allowance = {.sessions = 1}}}};
+    for (const Allowance& allowance :
+         {Allowance{.locks = 1}, Allowance{.lock_bytes = 1}, Allowance{.lock_delays = 1},
+          Allowance{.clients = 1}, Allowance{.tokens = 1}, Allowance{.registrations = 1}})
+        changes.emplace_back(SetIdentity{{.name = "i", .allowance = allowance}});
+
+    for (const AccessChange& change : changes) expect_needs_level_8(ChangeAccess{change});
+    const SetIdentity older{{.name = "i", .allowance = {1, 2, 3, 4, 5}}};
+    EXPECT_EQ(level_of(Entry{.command = ChangeAccess{older}}), access_level);
 }
 
 TEST(CodecAtLevelFour, RejectsTheAdditionsOfLevelFive) {

@@ -82,6 +82,20 @@ Transact random_transaction(Prng& prng) {
     return transact;
 }
 
+constexpr Allowance allowance_sample{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11};
+
+Policy tenant_policy_sample() {
+    return {
+        "p", {{Realm::config, "apps/${identity}/", verb::read, true}}, false, 2, allowance_sample};
+}
+
+Issuer issuer_sample() {
+    return {"k8s", "https://issuer", "gavel", "{}", {{{{"sub", "a*"}, {"/b", "c"}}, "i"}, {}}, 9,
+            3};
+}
+
+SignInOrigin origin_sample() { return {"k8s", "subject", std::string(32, 'j')}; }
+
 }  // namespace
 
 std::vector<Command> command_samples() {
@@ -193,6 +207,12 @@ std::vector<Command> command_samples() {
         ChangeAccess{RemoveIdentity{"i"}},
         ChangeAccess{AddToken{~0ULL, std::string(32, 'd'), "", "n4", "note", 9}},
         ChangeAccess{RemoveToken{}},
+        ChangeAccess{SetPolicy{tenant_policy_sample()}},
+        ChangeAccess{SetIdentity{{.name = "i", .allowance = allowance_sample}}},
+        ChangeAccess{SetIssuer{issuer_sample()}},
+        ChangeAccess{RemoveIssuer{"k8s"}},
+        ChangeAccess{SignIn{~0ULL, std::string(32, 'd'), "i", origin_sample(), 7, true}},
+        ChangeAccess{RotateToken{~0ULL, std::string(32, 'd'), 9}},
         NoteTokenUses{{1, ~0ULL}},
         NoteTokenUses{},
         ErasePast{"k"},
@@ -357,6 +377,7 @@ std::vector<Outcome> outcome_samples() {
         Denied{Denied::Why::not_invited, Realm::locks, verb::acquire, "a/", true},
         AccessChanged{true, 1, 2},
         AccessRefused{AccessRefused::Reason::last_operator, "i"},
+        AccessRefused{AccessRefused::Reason::not_rotatable},
         PastErased{3},
         ConsulTransacted{},
         ConsulTransacted{{{ConsulTransacted::Verdict::unknown_verb, 3}, {}}}};
@@ -375,7 +396,7 @@ std::vector<Outcome> outcome_samples() {
     for (int reason = 0; reason <= static_cast<int>(LockRefused::Reason::held); ++reason) {
         outcomes.emplace_back(LockRefused{static_cast<LockRefused::Reason>(reason), "a", 3});
     }
-    for (int what = 0; what <= static_cast<int>(LimitReached::What::schemas); ++what) {
+    for (int what = 0; what <= static_cast<int>(LimitReached::What::issuers); ++what) {
         outcomes.emplace_back(LimitReached{static_cast<LimitReached::What>(what)});
     }
     return outcomes;
@@ -457,7 +478,7 @@ std::vector<std::pair<Table, RowValue>> row_samples() {
                                          .prefix = "app/", .bounds = {.bytes = 1, .keys = 0}}));
     rows.emplace_back(Table::quotas,
                       std::make_shared<const Quota>(Quota{.bounds = {.sessions = 2}}));
-    rows.emplace_back(Table::delays, std::make_shared<const KeyDelay>(KeyDelay{"k", 7, 8}));
+    rows.emplace_back(Table::delays, std::make_shared<const KeyDelay>(KeyDelay{"k", 7, 8, 9}));
     rows.emplace_back(Table::keys, std::make_shared<const KeyValue>(
                                        KeyValue{.key = "k/", .marks = {~0ULL, 2, 3}}));
     rows.emplace_back(Table::sessions,
@@ -470,6 +491,13 @@ std::vector<std::pair<Table, RowValue>> row_samples() {
     add_of_access(Policy{"p", {{Realm::config, "a", verb::backup}}, true, 2});
     add_of_access(Identity{"i", {"p"}, {"cn:i"}, {1, 2, 3, 4, 5}, 6, 7});
     add_of_access(AccessToken{1, std::string(32, 'd'), "i", "", "note", 2, 3, 4, 5});
+    add_of_access(tenant_policy_sample());
+    add_of_access(Identity{.name = "i", .allowance = allowance_sample});
+    add_of_access(issuer_sample());
+    add_of_access(AccessToken{.digest = std::string(32, 'd'),
+                              .identity = "i",
+                              .origin = origin_sample(),
+                              .replaces = ~0ULL});
     for (const auto reason : {ReleaseReason::released, ReleaseReason::session_ended,
                               ReleaseReason::session_expired, ReleaseReason::forced}) {
         rows.emplace_back(Table::locks, std::make_shared<const Lock>(
@@ -484,7 +512,8 @@ std::vector<std::pair<Table, RowValue>> row_samples() {
                                                  .delay = 5,
                                                  .delayed_at = 6,
                                                  .delayed_since = 1'700'000'000'000,
-                                                 .delay_ends = 1'700'000'000'500}));
+                                                 .delay_ends = 1'700'000'000'500,
+                                                 .delay_owner = 7}));
     }
     rows.emplace_back(Table::gaps, std::make_shared<const HistoryGap>(
                                        HistoryGap{HistoryGap::Kind::key_history, "app/", 9}));

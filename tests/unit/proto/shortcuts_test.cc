@@ -45,9 +45,9 @@ public:
     statemachine::Ptr<statemachine::KeyValue> key() {
         using namespace statemachine;  // NOLINT(google-build-using-namespace)
         return std::make_shared<const KeyValue>(
-            KeyValue{text(name_bytes_max), text(200), text(label_bytes_max), text(label_bytes_max),
-                     number(), number(), number(), signed_number(), number(), text(label_bytes_max),
-                     number(), number(), text(access_name_bytes_max),
+            KeyValue{text(key_name_bytes_max), text(200), text(label_bytes_max),
+                     text(label_bytes_max), number(), number(), number(), signed_number(), number(),
+                     text(label_bytes_max), number(), number(), text(access_name_bytes_max),
                      KeyMarks{.flags = prng_.chance(10) ? number() : 0}});
     }
 
@@ -71,7 +71,7 @@ private:
             return prng_.chance(50) ? std::optional(number()) : std::nullopt;
         };
         if (prng_.chance(33)) {
-            PutKey put{text(name_bytes_max),
+            PutKey put{text(key_name_bytes_max),
                        text(200),
                        text(label_bytes_max),
                        text(label_bytes_max),

@@ -131,6 +131,8 @@ TEST(RowCodec, GivesBackEveryField) {
             EXPECT_TRUE(equal(*identity, *decoded));
         } else if (const auto* token = std::get_if<Ptr<AccessToken>>(&value)) {
             EXPECT_TRUE(equal(*token, *decoded));
+        } else if (const auto* issuer = std::get_if<Ptr<Issuer>>(&value)) {
+            EXPECT_TRUE(equal(*issuer, *decoded));
         } else {
             const auto& before = *std::get<Ptr<IdempotencyRecord>>(value);
             const auto& after = *std::get<Ptr<IdempotencyRecord>>(*decoded);
@@ -141,7 +143,7 @@ TEST(RowCodec, GivesBackEveryField) {
             EXPECT_EQ(after.outcome, before.outcome);
         }
     }
-    EXPECT_EQ(compared, 25U);
+    EXPECT_EQ(compared, 29U);
 }
 
 TEST(RowCodec, RefusesAnUnknownTableAndARecordWithoutItsOutcome) {
@@ -207,8 +209,8 @@ TEST(RowCodec, HoldsTheTextsOfASchemaToTheirLimits) {
             std::string(prefix, 'p'), std::string(text, 't'), std::string(author, 'a'), 1, 1});
         return decode_row(Table::schemas, encode(row)).has_value();
     };
-    EXPECT_TRUE(taken(name_bytes_max, schema_bytes_max, label_bytes_max));
-    EXPECT_FALSE(taken(name_bytes_max + 1, 1, 1));
+    EXPECT_TRUE(taken(key_name_bytes_max, schema_bytes_max, label_bytes_max));
+    EXPECT_FALSE(taken(key_name_bytes_max + 1, 1, 1));
     EXPECT_FALSE(taken(1, schema_bytes_max + 1, 1));
     EXPECT_FALSE(taken(1, 1, label_bytes_max + 1));
 }

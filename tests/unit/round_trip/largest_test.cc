@@ -102,6 +102,64 @@ TEST_F(LargestChange, DeletesAsManyKeysAsItMayAndPutsTheLargestValue) {
     store();
 }
 
+// A name of 2,000 bytes counts five times, so this length gives the most bytes of long names.
+TEST_F(LargestChange, DeletesAsManyLongNamesAsItMayAndPutsTheLargestValue) {
+    desk.gateway.raise_level();
+    const auto name = [](std::size_t number) {
+        std::string key = "k/" + std::to_string(number) + '-';
+        key.resize(2'000, 'k');
+        return key;
+    };
+    const std::size_t most = limits.deleted_at_once / 5;
+    for (std::size_t i = 0; i <= most; ++i) desk.gateway.put(name(i), "");
+    const std::string body =
+        R"({"then":[{"delete":{"key":"k","recursive":true}},{"put":{"key":"v","value":")" +
+        std::string(statemachine::value_bytes_max, 'v') + R"("}}]})";
+    ASSERT_EQ(desk.post("/v1/transactions", body)->code(), "too-much-at-once");
+    desk.gateway.run(statemachine::DeleteKey{.key = name(most)});
+
+    const auto done =
+        desk.post("/v1/transactions", body, {{"gavel-author", label}, {"gavel-reason", label}});
+
+    ASSERT_EQ(done->status(), 200U) << done->answer->body;
+    EXPECT_EQ(done->json()["results"][0]["delete"]["deleted"], most);
+    store();
+}
+
+TEST_F(LargestChange, EndsASessionThatHoldsLongNamesWithTheLargestValues) {
+    using Verb = statemachine::ConsulOperation::Verb;
+    desk.gateway.raise_level();
+    desk.gateway.run(
+        statemachine::OpenSession{.lock_delay = 1'000, .consul = statemachine::ConsulTerms{}});
+    statemachine::SessionId session = 0;
+    desk.gateway.read({.stale = true},
+                      [&](const Machine* state, const std::optional<core::Failure>&) {
+                          session = state->applied();
+                      });
+    // The values come last, so that one command releases all keys and three such values.
+    for (std::size_t i = 0; i < limits.ended_per_command; ++i) {
+        std::string key = std::to_string(1'000 + i);
+        key.resize(statemachine::key_name_bytes_max, 'k');
+        const bool is_large = i + 3 >= limits.ended_per_command;
+        const std::string value(is_large ? statemachine::value_bytes_max - 1 : 0, 'v');
+        desk.gateway.run(statemachine::ConsulTransact{{{.verb = Verb::lock,
+                                                        .key = key,
+                                                        .value = value,
+                                                        .content_type = label,
+                                                        .session = session}}});
+    }
+
+    desk.gateway.run(statemachine::EndSession{session});
+
+    desk.gateway.read({.stale = true},
+                      [](const Machine* state, const std::optional<core::Failure>&) {
+                          EXPECT_EQ(state->key_count(), limits.ended_per_command);
+                          EXPECT_TRUE(state->ending_sessions().empty());
+                      });
+    EXPECT_TRUE(round_trip.tables().contains(statemachine::Table::delays));
+    store();
+}
+
 // These queries ask for the remaining lifetime of sessions.
 TEST_F(LargestChange, LeadsToLeaseQueriesThatTheLeaderCanDecode) {
     const std::string lock = "l";

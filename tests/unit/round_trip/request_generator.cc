@@ -40,6 +40,9 @@ std::string joined(const std::vector<std::string>& parts) {
 
 DrawnRequest RequestGenerator::next(const Machine& state) {
     drawn_ = {};
+    key_name_bytes_ = state.globals().level >= statemachine::long_names_level
+                          ? statemachine::key_name_bytes_max
+                          : statemachine::name_bytes_max;
     if (state.globals().level >= statemachine::consul_level && prng_.chance(25)) {
         consul_request(state);
         return std::move(drawn_);
@@ -124,7 +127,7 @@ std::string RequestGenerator::text(std::size_t most) {
 // There are only a few names of each length, so that requests interact.
 std::string RequestGenerator::name(char kind) {
     std::string name = std::string(1, kind) + '/' + std::to_string(prng_.below(3));
-    name.resize(around(3, statemachine::name_bytes_max), 'n');
+    name.resize(around(3, kind == 'l' ? statemachine::name_bytes_max : key_name_bytes_), 'n');
     return name;
 }
 
@@ -329,7 +332,7 @@ void RequestGenerator::transact(const Machine& state) {
         }
         // Each key is written at most once in a branch.
         std::string key = "k/" + std::to_string(part % 10) + std::to_string(part);
-        if (prng_.chance(10)) key.resize(around(key.size(), statemachine::name_bytes_max), 'n');
+        if (prng_.chance(10)) key.resize(around(key.size(), key_name_bytes_), 'n');
         lists[part < conditions + otherwise ? 1 : 2].push_back(operation(key));
     }
     const auto body = [&](const std::string& put) {

@@ -63,6 +63,7 @@ private:
     api::ServerOptions options_{};
     DrawnRequest drawn_{};
     std::uint64_t added_members_ = 0;
+    std::size_t key_name_bytes_ = 0;  // This is the limit at the state's level.
 };
 
 }  // namespace gavel

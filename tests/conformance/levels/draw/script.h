@@ -39,7 +39,7 @@ public:
     void run(const statemachine::Entry& entry) {
         const std::string bytes = proto::encode(entry);
         std::cout << "entry " << boost::algorithm::hex_lower(bytes) << '\n';
-        if (const auto decoded = proto::decode_entry(bytes)) {
+        if (const auto decoded = decode_for(machine_.globals(), bytes)) {
             machine_.apply(machine_.applied() + 1, *decoded);
         }
     }
@@ -67,5 +67,8 @@ void print_drawn_script(statemachine::FormatLevel level, std::uint64_t seed);
 void print_written_scripts(statemachine::FormatLevel level);
 // Prints the hand-written scripts for the idempotency keys of level 8.
 void print_deduplication_scripts(statemachine::FormatLevel level);
+// Prints those for its long key names, and for its limits of identities and its sign-in.
+void print_long_name_scripts(statemachine::FormatLevel level);
+void print_tenant_scripts(statemachine::FormatLevel level);
 
 }  // namespace gavel::levels

@@ -351,6 +351,8 @@ void print_written_scripts(FormatLevel level) {
         print_what_level_7_changed(level);
         print_sessions_opened_by_acquires(level);
         print_deduplication_scripts(level);
+        print_long_name_scripts(level);
+        print_tenant_scripts(level);
     }
 }
 

@@ -1,0 +1,177 @@
+// These are the hand-written scripts for the limits of identities and the sign-in of level 8. Sizes
+// are literals because they belong to the level.
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "script.h"
+#include "statemachine/access/rights.h"
+
+namespace gavel::levels {
+namespace {
+
+using namespace statemachine;  // NOLINT(google-build-using-namespace)
+
+// A script with access control and a running age clock. Token 1 belongs to the identity "team",
+// which may use all locks and the keys below its own name.
+class TenantScript {
+public:
+    static constexpr TokenId team = 1;
+    static constexpr TokenId socket = 0;
+
+    TenantScript(const std::string& name, const Limits& limits, FormatLevel level)
+        : script_(name, limits, 1, level) {
+        change(EnableAccess{});
+        set_default_limits({});
+        change(SetIdentity{{"team", {"teams"}}});
+        change(AddToken{team, digest('t'), "team"});
+    }
+
+    static std::string digest(char byte) {
+        std::string bytes(32, byte);
+        return bytes;
+    }
+
+    // Returns the command's slot.
+    Revision run(TokenId token, Command command, const std::string& idempotency_key = {}) {
+        Entry entry{.request = {1, 1, ++requests_}, .command = std::move(command)};
+        if (!idempotency_key.empty()) entry.idempotency = IdempotencyKey{idempotency_key, 1};
+        entry.caller = {token == socket ? Caller::By::socket : Caller::By::token, token};
+        return run_entry(std::move(entry));
+    }
+    Revision run_without_caller(Command command) {
+        return run_entry({.command = std::move(command)});
+    }
+    Revision change(AccessChange what) { return run(socket, ChangeAccess{std::move(what)}); }
+    void set_default_limits(const Allowance& allowance) {
+        change(
+            SetPolicy{{.name = "teams",
+                       .rules = {{Realm::locks, "", verbs_of(Realm::locks)},
+                                 {Realm::config, "${identity}/", verb::read | verb::write, true}},
+                       .allowance = allowance}});
+    }
+    void wait(DurationMs duration) { clock_ += duration; }
+
+private:
+    Revision run_entry(Entry entry) {
+        entry.stamp = 1'700'000'000'000 + ++clock_;
+        entry.reading = Reading{1, clock_};
+        script_.run(entry);
+        return script_.machine().applied();
+    }
+
+    Script script_;
+    std::uint64_t requests_ = 0;
+    TimeMs clock_ = 0;
+};
+
+void print_limits_of_a_tenant(FormatLevel level) {
+    constexpr TokenId team = TenantScript::team;
+    TenantScript script("tenant-limits", {}, level);
+    for (const char* key : {"team/a", "other/a", "${identity}/a"})
+        script.run(team, PutKey{.key = key});
+    for (const Allowance& allowance :
+         {Allowance{.locks = 2}, Allowance{.lock_bytes = 250}, Allowance{.lock_delays = 1}}) {
+        script.set_default_limits(allowance);
+        const SessionId session = script.run(team, OpenSession{.ttl = 1'000, .lock_delay = 900});
+        for (const char* lock : {"/a", "/b", "/c"}) {
+            script.run(team, AcquireLock{
+                                 std::to_string(session) + lock, session, {std::string(100, 'm')}});
+        }
+        script.run_without_caller(ExpireSession{session, 0});
+        Script::restart();
+    }
+    script.change(SetIdentity{{.name = "team", .policies = {"teams"}, .allowance = {.tokens = 2}}});
+    for (const TokenId id : {2U, 3U})
+        script.change(AddToken{id, TenantScript::digest('d'), "team"});
+}
+
+void print_limits_of_idempotency_keys(FormatLevel level) {
+    constexpr TokenId team = TenantScript::team;
+    TenantScript script("tenant-keys", {}, level);
+    script.set_default_limits({.idempotency_keys = 2, .clients = 2});
+    const Transact large{.then = std::vector<Operation>(64, GetOperation{"team/a"})};
+    script.run(team, large, "large");
+    script.run(team, PutKey{.key = "team/a"}, "small");
+    for (const char client : {'a', 'b', 'c', 'a'})
+        script.run(team, PutKey{.key = "team/a"}, "gavel-seq." + std::string(16, client) + ".1.0");
+    Script::restart();
+    script.run(TenantScript::socket, PutKey{.key = "k"}, "gavel-seq.dddddddddddddddd.1.0");
+}
+
+void print_holdings_of_a_removed_tenant(FormatLevel level) {
+    constexpr TokenId team = TenantScript::team;
+    TenantScript script("tenant-holdings", {}, level);
+    const SessionId session =
+        script.run(team, OpenSession{.lock_delay = 900, .consul = ConsulTerms{}});
+    script.run(
+        team, ConsulTransact{
+                  {{.verb = ConsulOperation::Verb::lock, .key = "team/held", .session = session}}});
+    script.run(team, OpenSession{.ttl = 1'000});
+    script.change(RemoveToken{team});
+    Script::restart();
+    script.change(RemoveIdentity{"team"});
+}
+
+void print_the_reserve_of_operators(FormatLevel level) {
+    TenantScript script("tenant-reserve", {.sessions = 1, .operator_reserve = 1}, level);
+    for (const TokenId caller : {TenantScript::team, TenantScript::socket}) {
+        for (int i = 0; i < 2; ++i) script.run(caller, OpenSession{.ttl = 1'000});
+    }
+    Script::restart();
+}
+
+void print_sign_ins(FormatLevel level) {
+    TenantScript script("sign-in", {.issuers = 1}, level);
+    Issuer issuer{"ci", "https://ci", "gavel", "{}", {{{{"sub", "*"}}, "team"}}, 60'000};
+    Revision revision = script.change(SetIssuer{issuer});
+    script.change(SetIssuer{{.name = "second", .token_ttl = 60'000}});
+    TokenId id = 10;
+    const auto sign_in = [&](const char* identity, char jwt) {
+        const SignInOrigin origin{"ci", "job", TenantScript::digest(jwt)};
+        script.run_without_caller(
+            ChangeAccess{SignIn{++id, TenantScript::digest('d'), identity, origin, revision}});
+    };
+    for (const char* identity : {"team", "team", "missing", "socket", "anonymous"})
+        sign_in(identity, 'a');
+    script.run(11, PutKey{.key = "team/a"});
+    script.run(11, ChangeAccess{RotateToken{99, TenantScript::digest('r'), 0}});
+    script.wait(40'000);
+    sign_in("team", 'a');
+    Script::restart();
+    issuer.keys = "{ }";
+    const Revision with_new_keys = script.change(SetIssuer{issuer});
+    sign_in("team", 'b');
+    revision = with_new_keys;
+    sign_in("team", 'b');
+    issuer.audience = "other";
+    revision = script.change(SetIssuer{issuer});
+    sign_in("team", 'c');
+    for (int i = 0; i < 2; ++i) script.change(RemoveIssuer{"ci"});
+    sign_in("team", 'c');
+}
+
+void print_rotations(FormatLevel level) {
+    TenantScript script("rotation", {}, level);
+    script.set_default_limits({.tokens = 1});
+    for (const auto& [from, to] :
+         std::vector<std::pair<TokenId, TokenId>>{{1, 2}, {1, 3}, {3, 4}, {0, 5}}) {
+        script.run(from, ChangeAccess{RotateToken{to, TenantScript::digest('r'), 1'000}});
+        Script::restart();
+    }
+    script.wait(2'000);
+    script.run_without_caller(NoteTokenUses{});
+}
+
+}  // namespace
+
+void print_tenant_scripts(FormatLevel level) {
+    print_limits_of_a_tenant(level);
+    print_limits_of_idempotency_keys(level);
+    print_holdings_of_a_removed_tenant(level);
+    print_the_reserve_of_operators(level);
+    print_sign_ins(level);
+    print_rotations(level);
+}
+
+}  // namespace gavel::levels
