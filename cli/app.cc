@@ -19,6 +19,7 @@
 #include "cli/commands/completion_command.h"
 #include "cli/common/text.h"
 #include "cli/exit_code.h"
+#include "cli/output/terminal_filter.h"
 #include "cli/process/signals.h"
 #include "tls/pem.h"
 #include "tls/token.h"
@@ -69,9 +70,14 @@ void build(CLI::App& app, GlobalOptions& options, Action& action) {
              "Private key of the client certificate (default: $GAVEL_CERT_KEY, NAME.key next to "
              "the certificate, or the certificate file)")
         ->type_name("FILE");
-    add_name(app, "--token-file", options.target.tls.token,
-             "File that contains the access token (default: $GAVEL_TOKEN_FILE)")
-        ->type_name("FILE");
+    auto* token_file = add_name(app, "--token-file", options.target.tls.token,
+                                "File that contains the access token (default: $GAVEL_TOKEN_FILE)")
+                           ->type_name("FILE");
+    add_name(app, "--jwt-file", options.target.tls.jwt,
+             "File that contains a JWT to sign in with, such as a Kubernetes service account token "
+             "(default: $GAVEL_JWT_FILE)")
+        ->type_name("FILE")
+        ->excludes(token_file);
     add_choice(
         app, "-o,--output", {"table", "json", "jsonl", "value"},
         [&options](std::size_t chosen) {
@@ -116,6 +122,7 @@ void build(CLI::App& app, GlobalOptions& options, Action& action) {
     add_policy_commands(app, action);
     add_identity_commands(app, action);
     add_token_commands(app, action);
+    add_issuer_commands(app, action);
     add_login_command(app, action);
     add_doctor_command(app, action);
     add_top_command(app, action);
@@ -163,7 +170,7 @@ bool wants_color(Color color, bool is_terminal, bool no_color) {
 int usage_error(const Surroundings& surroundings, const std::string& complaint) {
     const bool color =
         wants_color(Color::automatic, surroundings.err_is_terminal, surroundings.no_color);
-    surroundings.err << painted("gavel:", Tone::bad, color) << ' '
+    surroundings.err << Verbatim{painted("gavel:", Tone::bad, color)} << ' '
                      << printable(tls::redact_secrets(complaint)) << std::endl;
     return exit_usage;
 }
@@ -230,6 +237,10 @@ Result<CommandWords, Complaint> read_gavel_words(const std::vector<std::string>&
 
 int run_gavel(const std::vector<std::string>& arguments, const Surroundings& surroundings) {
     forget_ending_signals();
+    std::optional<TerminalFilter> out_filter;
+    std::optional<TerminalFilter> err_filter;
+    if (surroundings.out_is_terminal) out_filter.emplace(surroundings.out);
+    if (surroundings.err_is_terminal) err_filter.emplace(surroundings.err);
     GlobalOptions options;
     Action action;
     CLI::App app;

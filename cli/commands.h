@@ -40,6 +40,8 @@ void add_access_commands(CLI::App& app, Action& action);
 void add_policy_commands(CLI::App& app, Action& action);
 void add_identity_commands(CLI::App& app, Action& action);
 void add_token_commands(CLI::App& app, Action& action);
+void add_rotate_command(CLI::App& tokens, Action& action);
+void add_issuer_commands(CLI::App& app, Action& action);
 void add_invite_command(CLI::App& members, Action& action);
 void add_login_command(CLI::App& app, Action& action);
 void add_doctor_command(CLI::App& app, Action& action);

@@ -4,12 +4,13 @@
 
 #include "cli/common/text.h"
 #include "cli/exit_code.h"
+#include "cli/output/terminal_filter.h"
 #include "tls/token.h"
 
 namespace gavel::cli {
 
 void Context::say(const std::string& message, Tone tone) const {
-    err << line_for(message, tone) << std::flush;
+    err << Verbatim{line_for(message, tone)} << std::flush;
 }
 
 std::string Context::line_for(const std::string& message, Tone tone) const {

@@ -8,6 +8,7 @@
 #include "base/standard_descriptors.h"
 #include "cli/app.h"
 #include "cli/arguments/author.h"
+#include "cli/common/text.h"
 #include "cli/exit_code.h"
 #include "cli/output/output_buffer.h"
 #include "cli/process/signals.h"
@@ -35,7 +36,8 @@ int main(int count, char** arguments) {
         .no_color = !of("NO_COLOR").empty() || of("TERM") == "dumb",
         .endpoints = of("GAVEL_ENDPOINTS"),
         .cluster = of("GAVEL_CLUSTER"),
-        .tls = {of("GAVEL_CA"), of("GAVEL_CERT"), of("GAVEL_CERT_KEY"), of("GAVEL_TOKEN_FILE")},
+        .tls = {of("GAVEL_CA"), of("GAVEL_CERT"), of("GAVEL_CERT_KEY"), of("GAVEL_TOKEN_FILE"),
+                of("GAVEL_JWT_FILE")},
         .held_lock = of("GAVEL_LOCK_NAME"),
         .held_token = of("GAVEL_LOCK_TOKEN"),
         .held_session = of("GAVEL_SESSION"),
@@ -52,7 +54,7 @@ int main(int count, char** arguments) {
         gavel::cli::die_if_interrupted(code);
         return code;
     } catch (const std::exception& error) {
-        err << "gavel: " << error.what() << std::endl;
+        err << "gavel: " << gavel::cli::printable(error.what()) << std::endl;
         return gavel::cli::exit_error;
     }
 }

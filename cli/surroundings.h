@@ -18,7 +18,7 @@ struct Surroundings {
     bool no_color = false;       // NO_COLOR is set, or the terminal has no colours.
     std::string endpoints{};     // GAVEL_ENDPOINTS
     std::string cluster{};       // GAVEL_CLUSTER
-    TlsFiles tls{};              // GAVEL_CA, GAVEL_CERT, GAVEL_CERT_KEY, GAVEL_TOKEN_FILE
+    TlsFiles tls{};              // GAVEL_CA, GAVEL_CERT, and the variables for the other files
     std::string held_lock{};     // GAVEL_LOCK_NAME, which `gavel lock` sets for its command.
     std::string held_token{};    // GAVEL_LOCK_TOKEN
     std::string held_session{};  // GAVEL_SESSION

@@ -29,18 +29,24 @@ int print_access_change(const Context& context, const nlohmann::json& response,
     return exit_success;
 }
 
+int fail_access_call(const Context& context, Failure failure) {
+    if (failure.code == "not-found")
+        failure.detail += "; if the member is older than this gavel, upgrade the cluster";
+    return context.fail(failure);
+}
+
 int send_change(const Context& context, const Call& call, const std::string& done) {
     Client client(context.endpoints);
     const auto response = call_json(client, call);
     return response ? print_access_change(context, *response, done)
-                    : context.fail(response.error());
+                    : fail_access_call(context, response.error());
 }
 
 int list_table(const Context& context, const std::string& target, const std::string& member,
                const std::vector<Column>& columns, const std::string& name) {
     Client client(context.endpoints);
     const auto items = fetch_all(client, target, member);
-    if (!items) return context.fail(items.error());
+    if (!items) return fail_access_call(context, items.error());
     print_list(context, *items, columns, name);
     return exit_success;
 }
@@ -48,11 +54,34 @@ int list_table(const Context& context, const std::string& target, const std::str
 int show_document(const Context& context, const std::string& target) {
     Client client(context.endpoints);
     const auto document = call_json(client, {.target = target});
-    if (!document) return context.fail(document.error());
+    if (!document) return fail_access_call(context, document.error());
     Context as_json = context;
     if (as_json.format != Format::jsonl) as_json.format = Format::json;
     print_json(as_json, *document);
     return exit_success;
+}
+
+Result<UpdatedDocument, Failure> update_document(Client& client, const std::string& target,
+                                                 const std::string& missing_code,
+                                                 const nlohmann::json& patch) {
+    for (int tries_left = 5;; --tries_left) {
+        const auto existing = call_json(client, {.target = target.substr(0, target.find('?'))});
+        if (!existing && existing.error().code != missing_code) return existing.error();
+        nlohmann::json document = existing ? *existing : nlohmann::json::object();
+        document.merge_patch(patch);
+        // The write may reach a member of 0.2.0, which rejects fields that it does not know.
+        document.erase("effective_limits");
+        document.erase("usage");
+        if (document.contains("limits") && document["limits"].empty()) document.erase("limits");
+        Call call{
+            .method = "PUT", .target = target, .body = write_json(document), .needs_key = true};
+        call.headers.emplace_back(existing ? "If-Match" : "If-None-Match",
+                                  existing ? '"' + text_of(*existing, "revision") + '"' : "*");
+        const auto response = call_json(client, call);
+        if (response) return UpdatedDocument{.response = *response, .is_new = !existing};
+        if (response.error().code != "precondition-failed" || tries_left == 0)
+            return response.error();
+    }
 }
 
 std::string joined_texts(const nlohmann::json& object, const std::string& member) {

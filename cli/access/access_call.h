@@ -1,6 +1,6 @@
 #pragma once
 
-#include <nlohmann/json_fwd.hpp>
+#include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
 
@@ -18,10 +18,22 @@ std::string access_target(const std::string& table, const std::string& name, boo
 // `done`.
 int print_access_change(const Context& context, const nlohmann::json& response,
                         const std::string& done);
+// Works like Context::fail(), and explains the response of a member that lacks the route.
+int fail_access_call(const Context& context, Failure failure);
 int send_change(const Context& context, const Call& call, const std::string& done);
 int list_table(const Context& context, const std::string& target, const std::string& member,
                const std::vector<Column>& columns, const std::string& name);
 int show_document(const Context& context, const std::string& target);
+
+struct UpdatedDocument {
+    nlohmann::json response{};
+    bool is_new{};
+};
+// Applies a JSON merge patch (RFC 7386) to a document, or creates it if reading it fails with
+// `missing_code`. Other fields are kept, even if another operator changes them concurrently.
+Result<UpdatedDocument, Failure> update_document(Client& client, const std::string& target,
+                                                 const std::string& missing_code,
+                                                 const nlohmann::json& patch);
 
 // Joins the strings in a JSON array with commas.
 std::string joined_texts(const nlohmann::json& object, const std::string& member);

@@ -8,6 +8,7 @@
 
 #include "base/hex.h"
 #include "cli/access/access_call.h"
+#include "cli/access/identity_limits.h"
 #include "cli/client/api_call.h"
 #include "cli/client/credentials.h"
 #include "cli/commands.h"
@@ -89,6 +90,8 @@ int access_status(const Context& context) {
     line("policies        ", status->value("operator", false) ? "administrator"
                              : policies.empty()               ? "none"
                                                               : policies);
+    if (const std::string limits = limits_text(*status); !limits.empty())
+        line("limits          ", limits);
     if (!status->contains("anonymous_addresses")) return exit_success;
     const std::string addresses = joined_texts(*status, "anonymous_addresses");
     const std::string missing = joined_texts(*status, "members_not_asked");
@@ -146,7 +149,8 @@ void add_access_commands(CLI::App& app, Action& action) {
         ->callback([&action] { action = enable_access; });
     group
         ->add_subcommand(
-            "status", "Show your identity and policies; administrators also see anonymous clients")
+            "status",
+            "Show your identity, policies and limits; administrators also see anonymous clients")
         ->callback([&action] { action = access_status; });
 
     auto query = std::make_shared<PermissionQuery>();

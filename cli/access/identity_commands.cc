@@ -1,9 +1,10 @@
 #include <CLI/CLI.hpp>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <ostream>
 
-#include "base/text_format.h"
 #include "cli/access/access_call.h"
+#include "cli/access/identity_limits.h"
 #include "cli/client/api_call.h"
 #include "cli/commands.h"
 
@@ -28,68 +29,58 @@ struct IdentityOptions {
     }
 };
 
-void parse_identity_limit(const std::string& text, nlohmann::json& limits) {
-    const auto equals = text.find('=');
-    const std::string value = equals == std::string::npos ? "" : text.substr(equals + 1);
-    const auto number = parse_integer(value);
-    const std::string name = text.substr(0, equals);
-    const bool is_known = name == "rate" || name == "sessions" || name == "idempotency_keys" ||
-                          name == "waits" || name == "streams";
-    if (!is_known || (!number && value != "none")) {
-        throw CLI::ValidationError("--limit",
-                                   "'" + text +
-                                       "' is invalid; use NAME=NUMBER or NAME=none, where NAME is "
-                                       "rate, sessions, idempotency_keys, waits or streams");
-    }
-    limits[name] = number ? nlohmann::json(*number) : nlohmann::json();
-}
-
 int list_identities(const Context& context) {
     const auto texts = [](const char* heading, const char* member) {
         return Column{heading,
                       [member](const nlohmann::json& one) { return joined_texts(one, member); }};
     };
-    const Column limits{"LIMITS", [](const nlohmann::json& identity) {
-                            std::string text;
-                            const auto all = identity.value("limits", nlohmann::json::object());
-                            for (const auto& limit : all.items()) {
-                                text += (text.empty() ? "" : ",") + limit.key() + '=' +
-                                        limit.value().dump();
-                            }
-                            return text;
-                        }};
+    const Column limits{"LIMITS", limits_text};
     return list_table(context, "/v1/access/identities?", "identities",
                       {column("NAME", "name"), texts("POLICIES", "policies"),
                        texts("CERTIFICATES", "certificates"), limits},
                       "name");
 }
 
-// Settings that are not given are kept, even if another operator changes them concurrently.
+int show_identity_usage(const Context& context, const std::string& name) {
+    Client client(context.endpoints);
+    const auto identity = call_json(client, {.target = access_target("identities", name)});
+    if (!identity) return fail_access_call(context, identity.error());
+    if (!identity->contains("usage"))
+        return context.fail("this member is too old to report usage; upgrade the cluster");
+    const nlohmann::json resources = resources_of(*identity);
+    const auto or_else = [](const nlohmann::json& resource, const char* member, const char* text) {
+        return resource.contains(member) ? text_of(resource, member) : text;
+    };
+    if (context.format == Format::value) {
+        for (const auto& one : resources) {
+            context.out << text_of(one, "resource") << ' ' << or_else(one, "used", "-") << ' '
+                        << or_else(one, "limit", "none") << '\n';
+        }
+        return exit_success;
+    }
+    const Column used{
+        "USED", [&](const nlohmann::json& one) {
+            const bool is_reached =
+                one.contains("limit") && number_in(one, "used") >= number_in(one, "limit");
+            return Cell(or_else(one, "used", "-"), is_reached ? Tone::warning : Tone::plain);
+        }};
+    const Column limit{"LIMIT",
+                       [&](const nlohmann::json& one) { return or_else(one, "limit", "none"); }};
+    print_list(context, resources, {column("RESOURCE", "resource"), used, limit}, "resource");
+    return exit_success;
+}
+
 int set_identity(const Context& context, const IdentityOptions& options) {
     const nlohmann::json patch = options.as_patch();
     if (const auto failure = check_utf8(patch)) return context.fail(*failure);
     Client client(context.endpoints);
-    for (int tries_left = 5;; --tries_left) {
-        const auto existing =
-            call_json(client, {.target = access_target("identities", options.name)});
-        if (!existing && existing.error().code != "identity-not-found")
-            return context.fail(existing.error());
-        nlohmann::json identity = existing ? *existing : nlohmann::json::object();
-        identity.merge_patch(patch);
-        Call call{.method = "PUT",
-                  .target = access_target("identities", options.name, options.now),
-                  .body = identity.dump(),
-                  .needs_key = true};
-        call.headers.emplace_back(existing ? "If-Match" : "If-None-Match",
-                                  existing ? '"' + text_of(*existing, "revision") + '"' : "*");
-        const auto response = call_json(client, call);
-        if (response)
-            return print_access_change(
-                context, *response,
-                (existing ? "updated identity " : "created identity ") + options.name);
-        if (response.error().code != "precondition-failed" || tries_left == 0)
-            return context.fail(response.error());
-    }
+    const auto updated =
+        update_document(client, access_target("identities", options.name, options.now),
+                        "identity-not-found", patch);
+    if (!updated) return fail_access_call(context, updated.error());
+    return print_access_change(
+        context, updated->response,
+        (updated->is_new ? "created identity " : "updated identity ") + options.name);
 }
 
 void add_identity_set(CLI::App& group, Action& action) {
@@ -118,16 +109,7 @@ void add_identity_set(CLI::App& group, Action& action) {
         ->add_flag("--no-certificates", options->has_no_certificates,
                    "Remove all certificate names")
         ->excludes(certificates);
-    const auto take = [options](const std::vector<std::string>& texts) {
-        for (const auto& text : texts) parse_identity_limit(text, options->limits);
-    };
-    command
-        ->add_option_function<std::vector<std::string>>(
-            "--limit", take,
-            "Limit as NAME=NUMBER or NAME=none, where NAME is rate, sessions, idempotency_keys, "
-            "waits or streams; repeatable")
-        ->type_name("LIMIT")
-        ->allow_extra_args(false);
+    add_limit_option(*command, options->limits, "Limit that overrides those of the policies");
     command->add_flag("--now", options->now,
                       "Close the identity's sessions that hold locks or keys it may no longer use");
     command->callback([&action, options] {
@@ -140,15 +122,22 @@ void add_identity_set(CLI::App& group, Action& action) {
 void add_identity_commands(CLI::App& app, Action& action) {
     auto* group = app.add_subcommand("identity", "Manage identities");
     group->require_subcommand(1);
-    group->add_subcommand("ls", "List identities")->callback([&action] {
-        action = list_identities;
-    });
+    group->add_subcommand("ls", "List identities, with their use against their limits")
+        ->callback([&action] { action = list_identities; });
     auto options = std::make_shared<IdentityOptions>();
     auto* get = group->add_subcommand("get", "Print an identity as JSON");
     get->add_option("IDENTITY", options->name, "Identity name")->required();
     get->callback([&action, options] {
         action = [options](Context& context) {
             return show_document(context, access_target("identities", options->name));
+        };
+    });
+    auto* usage = group->add_subcommand("usage", "Show an identity's use of each resource");
+    usage->footer("The numbers for streams and registrations are those of the responding member.");
+    usage->add_option("IDENTITY", options->name, "Identity name")->required();
+    usage->callback([&action, options] {
+        action = [options](Context& context) {
+            return show_identity_usage(context, options->name);
         };
     });
     add_identity_set(*group, action);

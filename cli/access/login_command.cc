@@ -1,4 +1,5 @@
-// `gavel login` saves a token for a named cluster, and defines the cluster if it is new.
+// `gavel login` saves a token, or the name of a JWT file, for a named cluster. It defines the
+// cluster if it is new.
 
 #include <sys/stat.h>
 #include <termios.h>
@@ -76,6 +77,16 @@ Result<Login, Complaint> find_login(const Context& context, std::string name) {
             return Complaint{name + " is already defined in " + context.places.clusters_file +
                              "; edit that file to change its endpoints or TLS files"};
         }
+        const std::string& jwt = known->second.tls.jwt;
+        std::error_code unknown;
+        if (!flags.tls.jwt.empty() && !std::filesystem::equivalent(flags.tls.jwt, jwt, unknown)) {
+            return Complaint{name + " is already defined in " + context.places.clusters_file +
+                             "; set jwt-file there to sign in with this JWT"};
+        }
+        if (!flags.tls.token.empty() && !jwt.empty()) {
+            return Complaint{name + " signs in with a JWT; remove its jwt-file from " +
+                             context.places.clusters_file + " to use an access token"};
+        }
         return Login{name, known->second};
     }
     if (flags.endpoints.empty())
@@ -83,18 +94,48 @@ Result<Login, Complaint> find_login(const Context& context, std::string name) {
     return Login{name, {flags.endpoints, flags.tls}, true};
 }
 
-int log_in(const Context& context, const std::string& name) {
-    const std::string& clusters_file = context.places.clusters_file;
-    if (clusters_file.empty())
-        return context.fail("gavel login requires HOME or XDG_CONFIG_HOME to be set");
-    const auto login = find_login(context, name);
-    if (!login) return context.fail(login.error().text);
+// `file` says which file the cluster's credential is in, as fields of the JSON output.
+int finish_login(const Context& context, const Login& login, const std::string& identity,
+                 nlohmann::json file) {
+    if (login.is_new) {
+        if (const auto complaint = add_named_cluster(
+                context.places.clusters_file, context.places.home, login.name, login.cluster))
+            return context.fail(complaint->text);
+    }
+    if (context.format == Format::json || context.format == Format::jsonl) {
+        file.update({{"cluster", login.name}, {"identity", identity}});
+        print_json(context, file);
+    } else if (context.format == Format::value) {
+        context.out << printable(identity) << '\n';
+    } else {
+        context.out << printable("gavel --cluster " + login.name + " now authenticates as " +
+                                 identity)
+                    << '\n';
+    }
+    return exit_success;
+}
+
+// Only the file's name is saved, because the platform replaces the JWT.
+int log_in_with_jwt(const Context& context, const Login& login) {
+    const std::string& path = login.cluster.tls.jwt;
+    const auto endpoints = choose_endpoints(login.cluster.endpoints, {}, login.cluster.tls);
+    if (!endpoints) return context.fail(endpoints.error().text);
+    Client client(*endpoints);
+    const auto status = call_json(client, {.target = "/v1/access"});
+    if (!status) return context.fail(status.error());
+    std::error_code unknown;
+    if (!std::filesystem::is_regular_file(path, unknown))
+        return context.fail(path + " is not a regular file, so later commands could not read it");
+    return finish_login(context, login, text_of(*status, "identity"), {{"jwt_file", path}});
+}
+
+int log_in_with_token(const Context& context, const Login& login) {
     const std::string& given = context.flags.tls.token;
     const auto token =
         given.empty() ? read_typed_token(context) : tls::read_token_file("--token-file", given);
     if (!token) return context.fail(token.error().what);
 
-    auto endpoints = choose_endpoints(login->cluster.endpoints, {}, login->cluster.tls);
+    auto endpoints = choose_endpoints(login.cluster.endpoints, {}, login.cluster.tls);
     if (!endpoints) return context.fail(endpoints.error().text);
     endpoints->front().credentials->token().pin(*token);
     Client client(*endpoints);
@@ -109,35 +150,32 @@ int log_in(const Context& context, const std::string& name) {
         return context.fail(
             "this is a join token, not an access token; pass it to gaveld --join-token-file");
 
-    const bool has_own_file = !login->is_new && !login->cluster.tls.token.empty();
-    const std::string path =
-        has_own_file ? login->cluster.tls.token : token_file_of(clusters_file, login->name);
-    auto complaint = write_private(path, *token + '\n');
-    if (!complaint && login->is_new)
-        complaint =
-            add_named_cluster(clusters_file, context.places.home, login->name, login->cluster);
-    if (complaint) return context.fail(complaint->text);
-    if (context.format == Format::json || context.format == Format::jsonl) {
-        print_json(context, {{"cluster", login->name},
-                             {"identity", text_of(*status, "identity")},
-                             {"token_file", path}});
-    } else if (context.format == Format::value) {
-        context.out << printable(text_of(*status, "identity")) << '\n';
-    } else {
-        context.out << printable("gavel --cluster " + login->name + " now authenticates as " +
-                                 text_of(*status, "identity"))
-                    << '\n';
-    }
-    return exit_success;
+    const bool has_own_file = !login.is_new && !login.cluster.tls.token.empty();
+    const std::string path = has_own_file ? login.cluster.tls.token
+                                          : token_file_of(context.places.clusters_file, login.name);
+    if (const auto complaint = write_private(path, *token + '\n'))
+        return context.fail(complaint->text);
+    return finish_login(context, login, text_of(*status, "identity"), {{"token_file", path}});
+}
+
+int log_in(const Context& context, const std::string& name) {
+    if (context.places.clusters_file.empty())
+        return context.fail("gavel login requires HOME or XDG_CONFIG_HOME to be set");
+    const auto login = find_login(context, name);
+    if (!login) return context.fail(login.error().text);
+    return login->cluster.tls.jwt.empty() ? log_in_with_token(context, *login)
+                                          : log_in_with_jwt(context, *login);
 }
 
 }  // namespace
 
 void add_login_command(CLI::App& app, Action& action) {
     auto name = std::make_shared<std::string>();
-    auto* command = app.add_subcommand(
-        "login",
-        "Save an access token for a named cluster, read from standard input or --token-file");
+    auto* command =
+        app.add_subcommand("login", "Save an access token or a JWT file for a named cluster");
+    command->footer(
+        "The access token is read from --token-file or standard input. With --jwt-file, gavel\n"
+        "checks that it can sign in, and saves only the name of that file.");
     command->add_option(
         "CLUSTER", *name,
         "Cluster name; for a new cluster, also pass --endpoint and any --ca and --cert");

@@ -1,20 +1,19 @@
 // This file implements `gavel token` and `gavel member invite`.
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
-#include <ostream>
 
 #include "base/hex.h"
 #include "cli/access/access_call.h"
+#include "cli/access/token_output.h"
 #include "cli/arguments/options.h"
 #include "cli/client/api_call.h"
 #include "cli/commands.h"
 #include "cli/common/duration.h"
-#include "cli/common/text.h"
 #include "cli/exit_code.h"
-#include "cli/files/atomic_file.h"
 #include "tls/token.h"
 
 namespace gavel::cli {
@@ -45,46 +44,20 @@ Result<nlohmann::json, Failure> request_token(const Context& context, Client& cl
             lost);
     }
     if (!created || created->contains("token")) return created;
-    return Failure{
-        .code = "bad-answer",
-        .detail = "the response with the secret of token " + text_of(*created, "id") + " was lost"};
+    return lost_secret_failure(*created);
 }
 
 int create_and_print_token(const Context& context, const std::string& target,
                            const nlohmann::json& body, const std::string& path) {
     if (const auto failure = check_utf8(body)) return context.fail(*failure);
-    // The file is opened first, so that no token is created that cannot be saved.
-    std::optional<AtomicFile> file;
-    if (!path.empty() && path != "-") {
-        auto opened = AtomicFile::make(path);
-        if (!opened) return context.fail(opened.error().text);
-        file.emplace(*std::move(opened));
-    }
+    auto output = TokenOutput::open(path, TokenOutput::Readers::owner);
+    if (!output) return context.fail(output.error().text);
     Client client(context.endpoints);
-    auto created =
+    const auto created =
         request_token(context, client,
                       {.method = "POST", .target = target, .body = body.dump(), .needs_key = true});
     if (!created) return context.fail(created.error());
-    const std::string id = text_of(*created, "id");
-    if (file) {
-        auto complaint = file->write(text_of(*created, "token") + '\n');
-        if (!complaint) complaint = file->finish();
-        if (complaint)
-            return context.fail(complaint->text + "; token " + id +
-                                " was created, but its secret could not be saved");
-        created->erase("token");
-    }
-    if (context.format == Format::json || context.format == Format::jsonl) {
-        print_json(context, *created);
-    } else if (!file) {
-        context.out << printable(text_of(*created, "token")) << '\n';
-    } else {
-        context.out << printable(context.format == Format::value
-                                     ? id
-                                     : "wrote token " + id + " to " + path)
-                    << '\n';
-    }
-    return exit_success;
+    return output->deliver(context, *created);
 }
 
 int create_token(const Context& context, const TokenOptions& options) {
@@ -104,14 +77,25 @@ int list_tokens(const Context& context, const std::string& identity) {
                           return token.contains(member) ? text_of(token, member) : "never";
                       }};
     };
-    return list_table(
-        context,
+    Client client(context.endpoints);
+    const auto tokens = fetch_all(
+        client,
         "/v1/access/tokens?" + (identity.empty() ? "" : "identity=" + percent_encode(identity)),
-        "tokens",
-        {column("ID", "id"), identity_column, column("CREATED", "created_at"),
-         or_never("EXPIRES IN", "expires_in"), or_never("LAST USED", "used_at"),
-         column("NOTE", "note")},
-        "id");
+        "tokens");
+    if (!tokens) return fail_access_call(context, tokens.error());
+    std::vector columns{column("ID", "id"),
+                        identity_column,
+                        column("CREATED", "created_at"),
+                        or_never("EXPIRES IN", "expires_in"),
+                        or_never("LAST USED", "used_at"),
+                        column("NOTE", "note")};
+    const auto is_from_sign_in = [](const nlohmann::json& token) {
+        return token.contains("issuer");
+    };
+    if (std::any_of(tokens->begin(), tokens->end(), is_from_sign_in))
+        columns.insert(columns.end(), {column("ISSUER", "issuer"), column("SUBJECT", "subject")});
+    print_list(context, *tokens, columns, "id");
+    return exit_success;
 }
 
 int revoke_token(const Context& context, const TokenOptions& options) {
@@ -155,6 +139,8 @@ void add_token_commands(CLI::App& app, Action& action) {
     ls->callback([&action, options] {
         action = [options](Context& context) { return list_tokens(context, options->name); };
     });
+
+    add_rotate_command(*group, action);
 
     auto* rm = group->add_subcommand("rm", "Revoke an access token or a join token");
     add_name(*rm, "ID", options->name, "Token ID, as shown by gavel token ls")->required();

@@ -16,7 +16,7 @@ using Words = std::vector<std::string>;
 
 // Users of other tools type these aliases. Each applies in a group that has the second name but not
 // the first.
-constexpr std::array<std::pair<std::string_view, std::string_view>, 13> aliases{{
+constexpr std::array<std::pair<std::string_view, std::string_view>, 14> aliases{{
     {"list", "ls"},
     {"remove", "rm"},
     {"delete", "rm"},
@@ -29,6 +29,7 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 13> aliases{
     {"policies", "policy"},
     {"identities", "identity"},
     {"tokens", "token"},
+    {"issuers", "issuer"},
     {"certs", "cert"},
 }};
 

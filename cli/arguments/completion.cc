@@ -92,6 +92,7 @@ private:
         if (option.flags.back() == "--cert") target_.tls.certificate = value;
         if (option.flags.back() == "--cert-key") target_.tls.key = value;
         if (option.flags.back() == "--token-file") target_.tls.token = value;
+        if (option.flags.back() == "--jwt-file") target_.tls.jwt = value;
     }
 
     const Parameter* argument() const {
@@ -155,6 +156,7 @@ Kind source_of(const CommandNode& command, const Parameter& parameter) {
     if (value == "FILE" || value == "DIR" || flag == "--file") return Kind::file;
     if (value == "CLUSTER") return Kind::clusters;
     if (value == "IDENTITY") return Kind::identities;
+    if (value == "ISSUER") return Kind::issuers;
     if (value == "POLICY") return Kind::policies;
     if (value == "ID" && command.path.starts_with("token")) return Kind::tokens;
     if (value == "RULE") return Kind::nothing;

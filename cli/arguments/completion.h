@@ -20,6 +20,7 @@ struct Completion {
         identities,
         policies,
         tokens,
+        issuers,
         clusters,  // Of config.toml.
         file,
         command,  // A command of the user's, whose words begin at `command_from`.

@@ -18,7 +18,7 @@ constexpr std::array command_groups{
     HelpEntry{"Data management commands", "schema quota backup import"},
     HelpEntry{"Monitoring commands", "status doctor top ready wait"},
     HelpEntry{"Cluster commands", "member leader restart upgrade"},
-    HelpEntry{"Security commands", "cert access identity policy token login"},
+    HelpEntry{"Security commands", "cert access identity policy token issuer login"},
     HelpEntry{"Other commands", "playground completion version"},
 };
 
@@ -81,10 +81,27 @@ constexpr std::array command_examples{
     HelpEntry{"access",
               "gavel --endpoint unix:/run/gavel/gaveld.sock access enable\n"
               "gavel access can ci write app/motd"},
-    HelpEntry{"identity", "gavel identity set ci --policy deployer"},
-    HelpEntry{"policy", "gavel policy set deployer --config app/=read,write"},
-    HelpEntry{"token", "gavel token create ci --ttl 720h --file ci.token"},
-    HelpEntry{"login", "gavel login prod --token-file ci.token"},
+    HelpEntry{"identity",
+              "gavel identity set ci --policy deployer --limit sessions=50\n"
+              "gavel identity usage ci"},
+    HelpEntry{"policy",
+              "gavel policy set deployer --config app/=read,write\n"
+              "gavel policy set team --config 'apps/${identity}/=read,write' --limit locks=100"},
+    HelpEntry{"token",
+              "gavel token create ci --ttl 720h --file ci.token\n"
+              "gavel --token-file ci.token token rotate"},
+    HelpEntry{
+        "issuer",
+        "gavel issuer set ci --issuer https://ci.example.com --audience gavel --keys jwks.json\n"
+        "gavel issuer set ci --rule 'deployer:sub=repo:acme/shop:*'\n"
+        "gavel --jwt-file job.jwt access status"},
+    HelpEntry{"issuer set",
+              "gavel issuer set k8s --rule 'payments:sub=system:serviceaccount:payments:*'\n"
+              "gavel issuer set k8s --rule 'team-${/kubernetes.io/namespace}'\n"
+              "gavel issuer set k8s --keys new-jwks.json"},
+    HelpEntry{"login",
+              "gavel login prod --token-file ci.token\n"
+              "gavel login staging --endpoint https://n1.example.com --jwt-file job.jwt"},
 };
 
 std::string help_row(const std::string& term, const std::string& text, std::size_t column) {

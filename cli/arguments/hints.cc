@@ -88,6 +88,7 @@ std::string suggested_command(const Context& context, const std::vector<std::str
     add_option("--cert", flags.tls.certificate);
     add_option("--cert-key", flags.tls.key);
     add_option("--token-file", flags.tls.token);
+    add_option("--jwt-file", flags.tls.jwt);
     for (const auto& word : words) add(word);
     return line;
 }

@@ -54,6 +54,9 @@ constexpr std::array environment{
           "Defaults for --ca, --cert and --cert-key. If any of them is set, the default endpoint "
           "and endpoints without a scheme use https://."},
     Entry{"GAVEL_TOKEN_FILE", "Default for --token-file. The file is read again for each request."},
+    Entry{"GAVEL_JWT_FILE",
+          "Default for --jwt-file. gavel exchanges the JWT for an access token, which it keeps in "
+          "memory and renews. It cannot be combined with GAVEL_TOKEN_FILE."},
     Entry{"GAVEL_LOCK_NAME, GAVEL_LOCK_TOKEN",
           "The lock and fencing token that --guard uses. gavel lock sets them for the command that "
           "it runs."},

@@ -1,13 +1,17 @@
 #include "cli/client/client.h"
 
 #include <poll.h>
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 
 #include "base/invariant.h"
 #include "cli/client/credentials.h"
+#include "cli/common/duration.h"
+#include "cli/common/json.h"
 #include "cli/common/text.h"
 #include "net/resolver.h"
+#include "tls/token.h"
 
 namespace gavel::cli {
 
@@ -23,7 +27,7 @@ constexpr milliseconds longest_pause{1000};
 constexpr milliseconds brief_lookup{250};
 constexpr milliseconds leaderless_patience{4000};  // Several elections take less.
 
-HttpRequest request_of(const Call& call, const std::string& request_id) {
+HttpRequest request_of(const Call& call, const Endpoint& endpoint, const std::string& request_id) {
     HttpRequest request{.method = call.method,
                         .target = call.target,
                         .headers = call.headers,
@@ -35,6 +39,8 @@ HttpRequest request_of(const Call& call, const std::string& request_id) {
     if (!call.body.empty() || call.method == "PUT") {
         request.headers.emplace_back("Content-Type", call.content_type);
     }
+    if (!endpoint.traceparent.empty())
+        request.headers.emplace_back("traceparent", endpoint.traceparent);
     return request;
 }
 
@@ -93,22 +99,31 @@ Result<HttpResponse, Failure> send_with_key(WriteSequence& sequence, const Call&
     }
 }
 
-// A token that was revoked while its request waited may have a successor in the file by now.
-template <class Send>
-Result<HttpResponse, HttpFailure> send_with_token(const Endpoint& endpoint, HttpRequest request,
-                                                  Send send) {
-    if (!endpoint.traceparent.empty())
-        request.headers.emplace_back("traceparent", endpoint.traceparent);
-    const auto secret = token_for(endpoint);
-    if (!secret) return HttpFailure{HttpFailure::Kind::bad_file, secret.error().text};
-    if (secret->token.empty()) return send(request);
-    request.headers.emplace_back("Authorization", "Bearer " + secret->token);
-    auto answer = send(request);
-    if (!answer || answer->status != 401) return answer;
-    const auto newer = token_for(endpoint);
-    if (!newer || newer->token == secret->token) return answer;
-    request.headers.back().second = "Bearer " + newer->token;
-    return send(request);
+// Health probes are public, and must work while a cluster without a leader cannot sign anyone in.
+bool is_health_probe(const Call& call) {
+    return call.target == "/livez" || call.target == "/readyz";
+}
+
+HttpRequest with_token(HttpRequest request, const SignInCache::Token& token, const Call& call) {
+    constexpr milliseconds shortest_poll{100};
+    if (!token.secret.empty())
+        request.headers.emplace_back("Authorization", "Bearer " + token.secret);
+    if (call.is_long_poll) {
+        const auto left = std::chrono::ceil<milliseconds>(token.renew_at - BootClock::now());
+        request.time_limit = std::min(request.time_limit, std::max(left, shortest_poll));
+    }
+    return request;
+}
+
+// Returns false if the response has no token.
+bool store_issued_token(SignInCache& cache, const HttpResponse& response,
+                        BootClock::time_point sent) {
+    const auto issued = parse_json(response.body);
+    const std::string secret = string_in(issued, "token");
+    const auto lifetime = parse_duration(string_in(issued, "expires_in"));
+    if (response.status != 200 || !tls::digest_token(secret) || !lifetime) return false;
+    cache.store(secret, sent, *lifetime);
+    return true;
 }
 
 void name_the_stranger(Failure& failure, const std::string& url) {
@@ -268,18 +283,84 @@ Result<HttpResponse, Failure> Client::attempt(const Call& call) {
 
 Result<HttpResponse, Failure> Client::attempt_verbatim(const Call& call) {
     const std::string request_id = random_id();
-    HttpRequest request = request_of(call, request_id);
+    HttpRequest request = request_of(call, present(), request_id);
     look_up_all(request);
     const auto send = [this](const HttpRequest& proved) {
         return http_.send(http_server_of(present()), proved);
     };
-    return judge(send_with_token(present(), std::move(request), send), request_id);
+    auto answer = send_with_token(call, request, send);
+    if (!answer) return answer.error();
+    return judge(*std::move(answer), request_id);
+}
+
+// A token that was revoked or has expired while its request waited may have a successor by now.
+Result<Result<HttpResponse, HttpFailure>, Failure> Client::send_with_token(
+    const Call& call, const HttpRequest& request, const Send& send) {
+    using boost::system::in_place_value;
+    const auto token = access_token(call);
+    if (!token) return token.error();
+    auto answer = send(with_token(request, *token, call));
+    if (token->secret.empty() || !answer || answer->status != 401)
+        return {in_place_value, std::move(answer)};
+    if (SignInCache* cache = present().credentials->sign_in()) cache->discard(token->secret);
+    const auto newer = access_token(call);
+    if (!newer) return newer.error();
+    if (newer->secret == token->secret || newer->secret.empty())
+        return {in_place_value, std::move(answer)};
+    return {in_place_value, send(with_token(request, *newer, call))};
+}
+
+Result<SignInCache::Token, Failure> Client::access_token(const Call& call) {
+    const auto stored = token_for(present());
+    if (!stored)
+        return judge(HttpFailure{HttpFailure::Kind::bad_file, stored.error().text}, {}).error();
+    SignInCache* cache = present().credentials ? present().credentials->sign_in() : nullptr;
+    if (cache == nullptr) return SignInCache::Token{.secret = stored->token};
+    if (is_health_probe(call)) return SignInCache::Token{};
+    if (present().offers_sign_in && cache->claim_exchange(stored->token, BootClock::now())) {
+        if (auto failure = sign_in(*cache, stored->token, call)) return *std::move(failure);
+    }
+    if (auto token = cache->current()) return *std::move(token);
+    // Another thread has just discarded the token. The request must not be sent anonymously.
+    return Failure{.status = 401,
+                   .code = "unauthenticated",
+                   .detail = "the access token from sign-in has expired or was revoked",
+                   .retryable = true};
+}
+
+// This is a part of one attempt, so the caller's failover and retries apply to it.
+std::optional<Failure> Client::sign_in(SignInCache& cache, const std::string& jwt,
+                                       const Call& call) {
+    Call exchange{.method = "POST",
+                  .target = "/v1/access/sign-in",
+                  .body = nlohmann::json{{"jwt", jwt}}.dump()};
+    exchange.attempt_limit =
+        std::min(exchange.attempt_limit, call.header_limit.value_or(call.attempt_limit));
+    const std::string request_id = random_id();
+    HttpRequest request = request_of(exchange, present(), request_id);
+    look_up_all(request);
+    const auto sent = BootClock::now();
+    auto answer = http_.send(http_server_of(present()), request);
+    // If a member responds but refuses the renewal, the current token may still work there.
+    if (answer && (store_issued_token(cache, *answer, sent) || cache.current()))
+        return std::nullopt;
+    const auto judged = judge(std::move(answer), request_id);
+    if (judged) return Failure{.code = "bad-answer", .detail = "sign-in returned no access token"};
+    Failure failure = judged.error();
+    // The call itself has not been executed, whatever became of the exchange.
+    failure.may_be_done = false;
+    if (failure.code == "outcome-unknown") failure.code = "unreachable";
+    if (failure.code == "not-found")
+        failure.detail = "this member is too old for --jwt-file; upgrade it, or use --token-file";
+    else if (failure.status != 0 && !failure.is_foreign)
+        failure.detail = "cannot sign in with the JWT: " + failure.detail;
+    return failure;
 }
 
 Result<HttpResponse, Failure> Client::stream(
     const Call& call, const std::function<bool(std::string_view)>& on_piece) {
     const std::string request_id = random_id();
-    HttpRequest request = request_of(call, request_id);
+    HttpRequest request = request_of(call, present(), request_id);
     request.on_headers = [&](const HttpResponse& response) {
         if (response.status != 200) return;
         if (present().credentials) present().credentials->token().record_acceptance();
@@ -289,9 +370,11 @@ Result<HttpResponse, Failure> Client::stream(
     look_up_all(request);
     const auto deadline = Clock::now() + call.header_limit.value_or(call.attempt_limit);
     for (std::size_t since_late = endpoints_.size();; use_next_endpoint()) {
-        auto answer = send_with_token(present(), request, [&](const HttpRequest& proved) {
+        auto sent = send_with_token(call, request, [&](const HttpRequest& proved) {
             return http_.stream(http_server_of(present()), proved, on_piece);
         });
+        if (!sent) return sent.error();
+        auto& answer = *sent;
         const auto is = [&](HttpFailure::Kind kind) {
             return !answer && answer.error().kind == kind;
         };

@@ -13,6 +13,7 @@
 #include "base/result.h"
 #include "cli/client/endpoint.h"
 #include "cli/client/failure.h"
+#include "cli/client/sign_in_cache.h"
 #include "cli/client/write_sequence.h"
 #include "net/http_client.h"
 
@@ -36,6 +37,10 @@ struct Call {
     bool awaits_last_answer = false;
     // It uses all its patience, though the members have said for seconds that nobody leads.
     bool outlasts_no_leader = false;
+    // A member ends a waiting request when its access token expires. If this is set, the attempt
+    // times out when a token from sign-in is due for renewal, so that the caller repeats it in
+    // time.
+    bool is_long_poll = false;
     // This is called when a stream begins that omits what the caller may not read.
     std::function<void()> on_partial{};
     // This is called when the headers of a successful stream have arrived.
@@ -75,6 +80,13 @@ private:
     Result<HttpResponse, Failure> call_verbatim(const Call& call);
     Result<HttpResponse, Failure> attempt_verbatim(const Call& call);
     Result<HttpResponse, Failure> repeat(const Call& call, bool& may_be_done);
+    using Send = std::function<Result<HttpResponse, net::HttpFailure>(const net::HttpRequest&)>;
+    // The outer failure says that the request was not executed for lack of an access token.
+    Result<Result<HttpResponse, net::HttpFailure>, Failure> send_with_token(
+        const Call& call, const net::HttpRequest& request, const Send& send);
+    // Returns an empty token if the call needs none. It signs in if that is due.
+    Result<SignInCache::Token, Failure> access_token(const Call& call);
+    std::optional<Failure> sign_in(SignInCache& cache, const std::string& jwt, const Call& call);
     void look_up_all(net::HttpRequest& request) const;
     Result<HttpResponse, Failure> judge(Result<HttpResponse, net::HttpFailure> answer,
                                         const std::string& request_id);

@@ -45,7 +45,10 @@ void renew_keyring(tls::Keyring& keyring, const std::vector<tls::Setup>& setups)
 TlsFiles choose_tls_files(const TlsFiles& flags, const TlsFiles& environment) {
     TlsFiles files = flags;
     if (files.authorities.empty()) files.authorities = environment.authorities;
-    if (files.token.empty()) files.token = environment.token;
+    if (files.token.empty() && files.jwt.empty()) {
+        files.token = environment.token;
+        files.jwt = environment.jwt;
+    }
     if (!files.certificate.empty()) return files;
     files.certificate = environment.certificate;
     if (files.key.empty()) files.key = environment.key;
@@ -58,7 +61,10 @@ struct Credentials::KeyringCache {
 };
 
 Credentials::Credentials(TlsFiles files)
-    : files_(std::move(files)), cache_(std::make_unique<KeyringCache>()) {}
+    : files_(std::move(files)),
+      cache_(std::make_unique<KeyringCache>()),
+      token_(files_.jwt.empty() ? files_.token : files_.jwt,
+             files_.jwt.empty() ? TokenFile::Kind::access_token : TokenFile::Kind::jwt) {}
 Credentials::~Credentials() = default;
 
 Result<std::shared_ptr<const tls::Keyring>, ConfigError> Credentials::keyring() {
@@ -93,9 +99,10 @@ Result<TokenFile::Secret, Complaint> token_for(const Endpoint& endpoint) {
     if (!endpoint.credentials || !endpoint.credentials->token().is_given())
         return TokenFile::Secret{};
     if (!endpoint.is_secure && (!endpoint.is_on_this_machine() || endpoint.is_hearsay)) {
-        return Complaint{
-            endpoint.url() +
-            ": refusing to send an access token over plain HTTP to a remote host; use https://"};
+        const char* secret =
+            endpoint.credentials->sign_in() != nullptr ? "a JWT" : "an access token";
+        return Complaint{endpoint.url() + ": refusing to send " + secret +
+                         " over plain HTTP to a remote host; use https://"};
     }
     return endpoint.credentials->token().read();
 }
@@ -106,6 +113,8 @@ Result<std::vector<Endpoint>, Complaint> choose_endpoints(const std::vector<std:
     if (files.certificate.empty() && !files.key.empty()) {
         return Complaint{"--cert-key requires --cert, and GAVEL_CERT_KEY requires GAVEL_CERT"};
     }
+    if (!files.token.empty() && !files.jwt.empty())
+        return Complaint{"GAVEL_TOKEN_FILE and GAVEL_JWT_FILE are both set; unset one of them"};
     auto endpoints = choose_endpoints(flags, environment, files.any());
     if (!endpoints) return endpoints;
     const auto credentials = std::make_shared<Credentials>(files);

@@ -23,7 +23,8 @@ struct Endpoint {
     std::string socket{};
     // A member on another machine has named it: if it is on loopback, then on that machine's.
     bool is_hearsay{};
-    std::string traceparent{};  // Goes with each request. Empty: none.
+    std::string traceparent{};   // Goes with each request. Empty: none.
+    bool offers_sign_in = true;  // The Consul API does not.
 
     bool is_socket() const { return !socket.empty(); }
     bool is_on_this_machine() const { return is_socket() || is_loopback(address()); }

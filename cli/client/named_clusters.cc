@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "cli/client/jwt_file.h"
 #include "cli/common/text.h"
 #include "cli/files/atomic_file.h"
 #include "cli/files/input.h"
@@ -53,7 +54,8 @@ public:
                 if (!cluster) return cluster.error();
                 std::error_code ignored;
                 const std::string saved_token = token_file_of(file_, std::string(name.str()));
-                if (cluster->tls.token.empty() && fs::exists(saved_token, ignored))
+                if (cluster->tls.token.empty() && cluster->tls.jwt.empty() &&
+                    fs::exists(saved_token, ignored))
                     cluster->tls.token = saved_token;
                 found.by_name.emplace(name.str(), *std::move(cluster));
             }
@@ -90,15 +92,16 @@ private:
     Result<NamedCluster, Complaint> read_cluster(const toml::node& node) const {
         const toml::table* table = node.as_table();
         if (table == nullptr) return at(node, "expected a [clusters.NAME] table");
-        if (auto invalid =
-                find_unknown(*table, {"endpoints", "ca", "cert", "cert-key", "token-file"})) {
+        if (auto invalid = find_unknown(
+                *table, {"endpoints", "ca", "cert", "cert-key", "token-file", "jwt-file"})) {
             return *std::move(invalid);
         }
         NamedCluster cluster;
         for (const auto& [key, path] : {std::pair("ca", &cluster.tls.authorities),
                                         {"cert", &cluster.tls.certificate},
                                         {"cert-key", &cluster.tls.key},
-                                        {"token-file", &cluster.tls.token}}) {
+                                        {"token-file", &cluster.tls.token},
+                                        {"jwt-file", &cluster.tls.jwt}}) {
             const toml::node* given = table->get(key);
             if (given == nullptr) continue;
             *path = path_of(given->value_or(std::string()));
@@ -107,6 +110,8 @@ private:
         if (cluster.tls.certificate.empty() && !cluster.tls.key.empty()) {
             return at(node, "cert-key requires cert");
         }
+        if (!cluster.tls.token.empty() && !cluster.tls.jwt.empty())
+            return at(node, "token-file and jwt-file cannot be combined");
         const toml::node* listed = table->get("endpoints");
         if (listed == nullptr) return at(node, "this cluster has no endpoints");
         auto endpoints = read_endpoints(*listed);
@@ -139,7 +144,7 @@ private:
     // error message would print.
     std::string path_of(const std::string& text) const {
         if (text.empty() || tls::holds_pem(text) || tls::redact_secrets(text) != text ||
-            text.find('\0') != std::string::npos)
+            looks_like_jwt(text) || text.find('\0') != std::string::npos)
             return {};
         if (text.starts_with("~/") && !home_.empty()) return home_ + text.substr(1);
         return fs::path(file_).parent_path() / text;
@@ -173,7 +178,8 @@ std::optional<Complaint> add_named_cluster(const std::string& file, const std::s
     table.insert("endpoints", std::move(endpoints));
     for (const auto& [key, path] : {std::pair("ca", cluster.tls.authorities),
                                     {"cert", cluster.tls.certificate},
-                                    {"cert-key", cluster.tls.key}}) {
+                                    {"cert-key", cluster.tls.key},
+                                    {"jwt-file", cluster.tls.jwt}}) {
         if (!path.empty()) table.insert(key, fs::absolute(path, ignored).string());
     }
     std::ostringstream text;

@@ -27,7 +27,7 @@ struct NamedClusters {
 bool is_cluster_name(std::string_view name);
 // Returns where `gavel login` saves the token of a cluster that has no token-file setting.
 std::string token_file_of(const std::string& file, const std::string& cluster);
-// Appends the cluster, without its token, to the file. The existing text is kept.
+// Appends the cluster, without its token-file, to the file. The existing text is kept.
 std::optional<Complaint> add_named_cluster(const std::string& file, const std::string& home,
                                            const std::string& name, const NamedCluster& cluster);
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -11,13 +12,17 @@
 
 namespace gavel::cli {
 
-// Reads an access token again for each request, so that a long-running command survives a rotation.
-// The last valid token is used while the file is being replaced. Credentials owns it, and any
-// thread may use it.
+// Reads an access token or a JWT again for each request, so that a long-running command survives a
+// rotation. The last valid token is used while the file is being replaced. Credentials owns it, and
+// any thread may use it.
 class TokenFile {
 public:
-    explicit TokenFile(std::string path) : path_(std::move(path)) {}
+    enum class Kind : std::uint8_t { access_token, jwt };
 
+    explicit TokenFile(std::string path, Kind kind = Kind::access_token)
+        : path_(std::move(path)), kind_(kind) {}
+
+    const std::string& path() const { return path_; }
     bool is_given() const { return !path_.empty() || is_pinned_; }
     // Uses this token instead of the file. It must be called before another thread uses the object.
     void pin(std::string token) {
@@ -39,6 +44,7 @@ public:
 
 private:
     const std::string path_;
+    const Kind kind_;
     std::mutex mutex_;
     Secret last_;
     bool is_pinned_{};

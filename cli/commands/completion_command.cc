@@ -99,9 +99,11 @@ Candidates names_of(const Completion& wanted, const std::vector<Endpoint>& endpo
             break;
         case Kind::identities:
         case Kind::policies:
+        case Kind::issuers:
         case Kind::tokens: {
             const char* table = wanted.kind == Kind::identities ? "identities"
                                 : wanted.kind == Kind::policies ? "policies"
+                                : wanted.kind == Kind::issuers  ? "issuers"
                                                                 : "tokens";
             take(std::string("/v1/access/") + table +
                      "?consistency=stale&limit=" + std::to_string(names_max),

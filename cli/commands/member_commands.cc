@@ -18,6 +18,7 @@
 #include "cli/common/text.h"
 #include "cli/exit_code.h"
 #include "cli/output/render.h"
+#include "cli/output/terminal_filter.h"
 
 namespace gavel::cli {
 
@@ -118,8 +119,9 @@ void print_plan(const Context& context, const json& plan) {
     const auto side = [&plan](const char* name) { return plan.value(name, json::object()); };
     const std::string verdict = text_of(plan, "verdict");
     const Tone tone = verdict == "safe" ? Tone::good : tone_of_level(verdict);
-    context.out << painted(verdict, tone, context.color) << ": epoch " << text_of(plan, "epoch")
-                << ", effective at slot " << text_of(plan, "from_slot") << " at the earliest\n\n";
+    context.out << Verbatim{painted(printable(verdict), tone, context.color)} << ": epoch "
+                << text_of(plan, "epoch") << ", effective at slot " << text_of(plan, "from_slot")
+                << " at the earliest\n\n";
     Table sets({"", "VOTERS", "LIVE", "QUORUM", "FAULTS TOLERATED"});
     for (const char* name : {"before", "after"}) {
         const json set = side(name);
@@ -153,8 +155,9 @@ void print_plan(const Context& context, const json& plan) {
     if (!reasons.empty()) context.out << '\n';
     for (const auto& reason : reasons) {
         const std::string level = text_of(reason, "level");
-        context.out << painted(level, tone_of_level(level), context.color) << ": "
-                    << text_of(reason, "detail") << " (" << text_of(reason, "code") << ")\n";
+        context.out << Verbatim{painted(printable(level), tone_of_level(level), context.color)}
+                    << ": " << text_of(reason, "detail") << " (" << text_of(reason, "code")
+                    << ")\n";
     }
 }
 

@@ -16,6 +16,7 @@
 #include "cli/commands/top.h"
 #include "cli/exit_code.h"
 #include "cli/output/render.h"
+#include "cli/output/terminal_filter.h"
 #include "cli/process/signals.h"
 
 namespace gavel::cli {
@@ -151,7 +152,7 @@ private:
         }
         if (!live_) {
             for (const auto& line : draw(view, context_.columns, 0))
-                context_.out << toned(line) << '\n';
+                context_.out << Verbatim{toned(line)} << '\n';
             return;
         }
         winsize size{};
@@ -160,8 +161,8 @@ private:
     }
 
     // The other screen, without a cursor; what was on this one comes back.
-    void open() const { context_.out << "\x1b[?1049h\x1b[?25l" << std::flush; }
-    void close() const { context_.out << "\x1b[?25h\x1b[?1049l" << std::flush; }
+    void open() const { context_.out << Verbatim{"\x1b[?1049h\x1b[?25l"} << std::flush; }
+    void close() const { context_.out << Verbatim{"\x1b[?25h\x1b[?1049l"} << std::flush; }
 
     std::string toned(const TopLine& line) const {
         return painted(line.text, line.tone, context_.color);
@@ -173,7 +174,7 @@ private:
         for (std::size_t i = 0; i < lines.size(); ++i) {
             frame += (i == 0 ? "" : "\r\n") + toned(lines[i]) + "\x1b[K";
         }
-        context_.out << frame << "\x1b[J" << std::flush;
+        context_.out << Verbatim{frame + "\x1b[J"} << std::flush;
     }
 
     const Context& context_;

@@ -112,7 +112,8 @@ private:
         const auto response =
             client_.attempt({.target = "/v1/watch?" + watched + "&since=" + position +
                                        "&wait=" + format_duration(wait),
-                             .attempt_limit = wait + check_time_min});
+                             .attempt_limit = wait + check_time_min,
+                             .is_long_poll = true});
         // The pause prevents a frequently changing key or lock from keeping a member busy.
         client_.pause(std::min(10ms, left()));
         return response.has_value();

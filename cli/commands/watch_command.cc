@@ -187,7 +187,11 @@ private:
         const auto data = parse_json_preserving(event.data, "value");
         if (event.type == "reset") return begin_anew(id, data);
         if (event.type == "access" && data.is_object()) {
-            context_.say(text_of(data, "detail"));
+            // An access token from sign-in expires routinely, and the next stream renews it.
+            const auto& credentials = client_.present().credentials;
+            const bool is_renewed = credentials && credentials->sign_in() != nullptr &&
+                                    text_of(data, "reason") == "unauthenticated";
+            if (!is_renewed) context_.say(text_of(data, "detail"));
             // Only a new snapshot shows what may be read from now on.
             // A permission change while the watch is disconnected causes no new snapshot.
             if (options_.snapshot && text_of(data, "reason") == "rights-changed")

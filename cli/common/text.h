@@ -22,6 +22,9 @@ std::string nearest(std::string_view word, const std::vector<std::string>& candi
 // Lines that are wider are broken at blanks, and go on indented if they began so. 0: any width.
 std::string wrapped(std::string_view text, std::size_t columns);
 
+// Removes leading and trailing whitespace.
+std::string trimmed(std::string text);
+
 // With A to Z as a to z, and nothing else changed.
 std::string lower(std::string text);
 

@@ -13,7 +13,8 @@ enum class Tone {
     bad,      // Somebody has to do something.
 };
 
-// The text as a terminal shows it in that tone; as it is without `color`.
+// The text as a terminal shows it in that tone; as it is without `color`. It must be written as
+// Verbatim.
 std::string painted(const std::string& text, Tone tone, bool color);
 
 // Of a member's role, as lists name it: the leader is looked for, who is away is missed.

@@ -11,6 +11,7 @@
 #include "cli/doctor/tls_diagnosis.h"
 #include "cli/exit_code.h"
 #include "cli/output/render.h"
+#include "cli/output/terminal_filter.h"
 
 namespace gavel::cli {
 
@@ -44,14 +45,14 @@ void print_for_people(const Context& context, const Survey& survey,
         const std::string level = to_string(finding.level);
         const std::string alarm =
             finding.alarm ? ' ' + std::string(definition_of(*finding.alarm).name) : "";
-        context.out << painted(level, tone_of_level(level), context.color) << ": "
+        context.out << Verbatim{painted(level, tone_of_level(level), context.color)} << ": "
                     << printable(who + finding.what + " (" + finding.code + alarm + ")") << "\n    "
                     << printable(finding.advice) << '\n';
     }
     const bool healthy = is_healthy(findings);
     context.out << (findings.empty() ? "" : "\n")
-                << painted(healthy ? "healthy" : "not healthy", healthy ? Tone::good : Tone::bad,
-                           context.color)
+                << Verbatim{painted(healthy ? "healthy" : "not healthy",
+                                    healthy ? Tone::good : Tone::bad, context.color)}
                 << ": " << printable(summary(survey)) << '\n';
 }
 

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -76,6 +77,15 @@ Result<AtomicFile, Complaint> AtomicFile::make(const fs::path& name) {
 
 std::optional<Complaint> AtomicFile::write(std::string_view bytes) {
     if (!write_all(descriptor_, bytes)) return cannot("write");
+    return std::nullopt;
+}
+
+std::optional<Complaint> AtomicFile::keep_permissions() const {
+    struct stat old {};
+    if (::stat(name_.c_str(), &old) != 0) return std::nullopt;
+    if (::fchown(descriptor_, old.st_uid, old.st_gid) != 0 ||
+        ::fchmod(descriptor_, old.st_mode & 0777U) != 0)
+        return cannot("keep the owner and permissions of");
     return std::nullopt;
 }
 

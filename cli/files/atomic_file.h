@@ -24,6 +24,8 @@ public:
 
     // Each gives what went wrong.
     std::optional<Complaint> write(std::string_view bytes);
+    // Adopts the owner, group and mode of the file that it will replace, if there is one.
+    std::optional<Complaint> keep_permissions() const;
     // Begins anew.
     std::optional<Complaint> clear();
     std::optional<Complaint> finish();

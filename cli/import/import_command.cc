@@ -3,6 +3,7 @@
 
 #include "base/text_format.h"
 #include "cli/arguments/options.h"
+#include "cli/client/format_level.h"
 #include "cli/commands.h"
 #include "cli/import/existing_keys.h"
 #include "cli/import/writer.h"
@@ -59,16 +60,42 @@ std::optional<int> validate_plan(const Context& context, const ImportPlan& plan,
     print_warnings(context, plan.ephemeral, options.is_dry_run);
     if (!plan.ephemeral.empty())
         context.say(
-            "ephemeral keys are skipped; use --with-ephemeral to copy them as ordinary keys");
+            "ephemeral keys are skipped; if a program needs them, its data may be unusable unless "
+            "you copy them as ordinary keys with --with-ephemeral");
     print_warnings(context, plan.different, options.is_dry_run);
     print_warnings(context, plan.invalid, options.is_dry_run);
-    if (!plan.invalid.empty() && !options.skips_invalid)
-        return context.fail(
-            "nothing was written; use --skip-unfit to skip the keys that cannot be imported",
-            exit_invalid);
+    if (!plan.invalid.empty()) {
+        const std::string keys = count_text(plan.invalid.size(), "key");
+        const std::string risk = "the data may then be unusable, as Vault's is if a key is missing";
+        if (!options.skips_invalid) {
+            return context.fail(
+                "nothing was written, because " + keys +
+                    " cannot be imported; --skip-unfit imports only the others, but " + risk,
+                exit_invalid);
+        }
+        context.say("warning: skipping " + keys + "; " + risk, Tone::warning);
+    }
     if (!plan.different.empty() && !options.overwrites)
         return context.fail("nothing was written; use --overwrite to replace the keys that differ",
                             exit_conflict);
+    return std::nullopt;
+}
+
+// The level is requested only if it matters, because that needs a permission of its own.
+std::optional<Failure> check_long_names(const Context& context, ImportPlan& plan) {
+    if (!has_long_names(plan)) return std::nullopt;
+    Client client(context.endpoints);
+    const auto level = read_format_level(client);
+    if (!level && level.error().code != "forbidden") return level.error();
+    if (!level) {
+        context.say(
+            "some key names are longer than 400 bytes, which requires format level 8; you lack the "
+            "permission to check the level, so these keys are written first",
+            Tone::warning);
+    } else if (*level < multi_tenant_level) {
+        context.say(describe_missing_level("a key name longer than 400 bytes"), Tone::warning);
+        reject_long_names(plan);
+    }
     return std::nullopt;
 }
 
@@ -89,6 +116,7 @@ int import_keys(const Context& context, ImportOptions options) {
             return context.fail("--consul-endpoint: " + endpoint.error().text, exit_invalid);
         consul = *endpoint;
         consul->credentials = context.endpoints.front().credentials;
+        consul->offers_sign_in = false;
     }
     ImportWriter writer(context, options.note, consul);
     if (const auto failure = writer.check_consul_endpoint()) return context.fail(*failure);
@@ -104,6 +132,7 @@ int import_keys(const Context& context, ImportOptions options) {
     if (options.service == "etcd" && !plan.keys.empty() && std::ranges::all_of(plan.keys, is_empty))
         context.say("all values are empty; check that the export was not created with --keys-only",
                     Tone::warning);
+    if (const auto failure = check_long_names(context, plan)) return context.fail(*failure);
     if (const auto failure = compare_with_cluster(context, plan, rules))
         return context.fail(*failure);
     if (const auto code = validate_plan(context, plan, options)) return *code;
@@ -132,7 +161,8 @@ void add_import_of(CLI::App& group, Action& action, const char* service, const c
         ->type_name("URL");
     command->add_flag("--overwrite", options->overwrites,
                       "Replace existing keys that have a different value");
-    command->add_flag("--skip-unfit", options->skips_invalid, "Skip keys that cannot be imported");
+    command->add_flag("--skip-unfit", options->skips_invalid,
+                      "Skip keys that cannot be imported; the remaining data may be unusable");
     command->add_flag("--with-ephemeral", options->copies_ephemeral,
                       "Also copy keys that belong to sessions or leases, as ordinary keys");
     command->add_flag("--dry-run", options->is_dry_run,

@@ -1,5 +1,6 @@
 #include "cli/import/plan.h"
 
+#include <algorithm>
 #include <optional>
 #include "base/utf8.h"
 #include "cli/common/consul_names.h"
@@ -23,7 +24,7 @@ std::optional<std::string> new_name_of(std::string_view name, const ImportRules&
 std::string import_error(const std::string& name, const ImportedKey& key,
                          const ImportRules& rules) {
     if (name.empty()) return "the key name would be empty";
-    if (name.size() > 400) return "the key name is longer than 400 bytes";
+    if (name.size() > long_name_bytes_max) return "the key name is longer than 2,048 bytes";
     // Consul writes U+FFFD in place of each invalid byte.
     if (!valid_utf8(name) || name.find("\xEF\xBF\xBD") != std::string::npos)
         return "the key name is not valid UTF-8";
@@ -53,6 +54,19 @@ std::string normalise_tree_name(std::string_view given, bool drops_first_slash) 
 
 bool needs_consul_api(const std::string& name, const ImportedKey& key) {
     return key.flags != 0 || key.clears_flags || is_consul_only_name(name);
+}
+
+bool has_long_names(const ImportPlan& plan) {
+    return std::ranges::any_of(
+        plan.keys, [](const auto& key) { return key.first.size() > short_name_bytes_max; });
+}
+
+void reject_long_names(ImportPlan& plan) {
+    std::erase_if(plan.keys, [&plan](const auto& key) {
+        if (key.first.size() <= short_name_bytes_max) return false;
+        plan.invalid.push_back(key.first + ": the key name is longer than 400 bytes");
+        return true;
+    });
 }
 
 ImportPlan plan_import(std::vector<SourceKey> found, const ImportRules& rules) {

@@ -9,6 +9,10 @@
 // The plan says what `gavel import` would write, before it writes anything.
 namespace gavel::cli {
 
+// Key names are limited to this length below format level 8, and to the second from then on.
+inline constexpr std::size_t short_name_bytes_max = 400;
+inline constexpr std::size_t long_name_bytes_max = 2'048;
+
 struct ImportRules {
     std::string from{};  // This is the tree to copy. If it is empty, all keys are copied.
     std::string to{};    // This prefix replaces `from`.
@@ -42,6 +46,10 @@ std::string normalise_tree_name(std::string_view given, bool drops_first_slash);
 std::string import_error(const std::string& name, const ImportedKey& key, const ImportRules& rules);
 
 ImportPlan plan_import(std::vector<SourceKey> found, const ImportRules& rules);
+
+bool has_long_names(const ImportPlan& plan);
+// Makes the keys invalid whose names a cluster below format level 8 rejects.
+void reject_long_names(ImportPlan& plan);
 
 // Gavel's own API supports neither flags nor empty path segments.
 bool needs_consul_api(const std::string& name, const ImportedKey& key);

@@ -53,6 +53,12 @@ std::optional<Failure> ImportWriter::check_consul_endpoint() {
 Result<HttpResponse, Failure> ImportWriter::call_consul(const Call& call,
                                                         const nlohmann::json& operations) {
     for (const auto end = std::chrono::steady_clock::now() + call.patience;;) {
+        // The Consul API has no sign-in, so a request to Gavel's own API renews the access token.
+        const auto& credentials = native_.present().credentials;
+        if (credentials && credentials->sign_in() != nullptr) {
+            if (const auto caller = native_.call({.target = "/v1/access"}); !caller)
+                return caller.error();
+        }
         auto response = consul_.value().call(call);
         if (response) return response;
         Failure failure = translate_consul_error(response.error(), operations);
@@ -78,11 +84,18 @@ std::string ImportWriter::type_of(const std::string& name, const std::string& va
     return has_schema && !find_json_error(value) ? "application/json" : default_content_type(value);
 }
 
+// Long names go first, so that a cluster that rejects them gets no key at all.
 std::optional<Failure> ImportWriter::write(const ImportedKeys& keys) {
+    if (auto failure = load_schemas()) return failure;
+    if (auto failure = write_keys(keys, true)) return failure;
+    return write_keys(keys, false);
+}
+
+std::optional<Failure> ImportWriter::write_keys(const ImportedKeys& keys, bool of_long_names) {
     constexpr std::size_t operations_max = 64;
     constexpr std::size_t operation_bytes = 100;
-    if (auto failure = load_schemas()) return failure;
     for (const auto& [name, key] : keys) {
+        if ((name.size() > short_name_bytes_max) != of_long_names) continue;
         if (key.value.size() > batched_bytes_max) {
             if (auto failure = write_unbatched(name, key)) return failure;
             continue;

@@ -27,6 +27,7 @@ private:
         std::size_t bytes{};
     };
 
+    std::optional<Failure> write_keys(const ImportedKeys& keys, bool of_long_names);
     std::optional<Failure> write_unbatched(const std::string& name, const ImportedKey& key);
     std::optional<Failure> send(Batch& batch);
     Result<nlohmann::json, Failure> send(Call call, bool by_consul,

@@ -111,7 +111,8 @@ Call acquire_call(const LockWait& wait, milliseconds how_long, const Scout& scou
         .method = "PUT",
         .target = "/v1/locks/" + percent_encode(wait.lock) + "?wait=" + format_duration(how_long),
         .body = body.dump(),
-        .attempt_limit = std::min(wait.poll, leaves_time ? share : how_long + answer_time)};
+        .attempt_limit = std::min(wait.poll, leaves_time ? share : how_long + answer_time),
+        .is_long_poll = how_long.count() > 0};
 }
 
 // What an attempt without a grant means; nothing: try again.

@@ -10,6 +10,7 @@
 #include <ctime>
 #include <ostream>
 
+#include "cli/output/terminal_filter.h"
 #include "cli/process/signals.h"
 
 namespace gavel::cli {
@@ -136,9 +137,9 @@ bool OutputBuffer::write_all(std::string_view text) {
 
 std::size_t write_within(std::ostream& stream, std::string_view text, milliseconds timeout) {
     if (text.empty()) return 0;
-    if (const auto* buffer = dynamic_cast<const OutputBuffer*>(stream.rdbuf()))
+    if (const auto* buffer = dynamic_cast<const OutputBuffer*>(TerminalFilter::unfiltered(stream)))
         return buffer->write_within(text, timeout);
-    stream << text << std::flush;
+    stream << Verbatim{text} << std::flush;
     return text.size();
 }
 

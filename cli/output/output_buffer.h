@@ -38,7 +38,7 @@ private:
 };
 
 // Calls OutputBuffer::write_within() if the stream has such a buffer. Otherwise, it writes all text
-// at once.
+// at once. The text bypasses a TerminalFilter.
 std::size_t write_within(std::ostream& stream, std::string_view text,
                          std::chrono::milliseconds timeout);
 

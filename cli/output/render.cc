@@ -7,6 +7,7 @@
 
 #include "cli/common/json.h"
 #include "cli/common/text.h"
+#include "cli/output/terminal_filter.h"
 
 namespace gavel::cli {
 
@@ -48,7 +49,7 @@ void Table::print(std::ostream& out, bool color, std::size_t width_max) const {
                 line.append(widths[i] - width(row[i].text) + gap, ' ');
             }
             line.erase(line.find_last_not_of(' ') + 1);
-            out << line << '\n';
+            out << Verbatim{line} << '\n';
         }
     }
 }
