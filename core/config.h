@@ -19,7 +19,8 @@ struct CoreLimits {
     // Commands of this member's clients that are not executed yet. The core keeps this below the
     // state's request window.
     std::size_t submissions = 4'000;
-    std::size_t waits = 20'000;  // Clients of this member that wait for a lock.
+    std::size_t waits = 20'000;         // Clients of this member that wait for a lock.
+    std::size_t operator_reserve = 64;  // Operators may exceed the two limits above by this.
     std::size_t reads = 20'000;
     std::size_t keep_alives = 20'000;
     std::size_t lease_questions = 1'000;   // This bounds those sent, and those a leader confirms.

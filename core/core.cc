@@ -432,11 +432,13 @@ void Core::check_invariants() const {
     transfer_.check_invariants();
     invariant(machine().applied() == replica().membership().executed().number,
               "replica and state machine agree on what is executed");
-    invariant(requests_.pending() <= limits.submissions, "submissions are bounded");
+    invariant(requests_.pending() <= limits.submissions + limits.operator_reserve,
+              "submissions are bounded");
     invariant(
         replica().reads_waiting() <= limits.reads + limits.keep_alives + limits.lease_questions,
         "reads are bounded");
-    invariant(waits_.size() <= limits.waits + limits.submissions, "waits are bounded");
+    invariant(waits_.size() <= limits.waits + limits.submissions + 2 * limits.operator_reserve,
+              "waits are bounded");
 }
 
 }  // namespace gavel::core

@@ -10,9 +10,10 @@
 #include "base/prefetch.h"
 #include "statemachine/access/authoriser.h"
 #include "statemachine/access/registry.h"
-#include "statemachine/access/revocation.h"
+#include "statemachine/access_enforcer.h"
 #include "statemachine/clocks.h"
 #include "statemachine/consul/dry_run.h"
+#include "statemachine/consul/held_keys.h"
 #include "statemachine/consul/key_delays.h"
 #include "statemachine/deduplication/deduplication.h"
 #include "statemachine/deduplication/requests.h"
@@ -29,8 +30,10 @@
 #include "statemachine/rows/prepared_rows.h"
 #include "statemachine/rows/row_hash.h"
 #include "statemachine/rows/rows.h"
+#include "statemachine/session_cleanup.h"
 #include "statemachine/sessions.h"
 #include "statemachine/step.h"
+#include "statemachine/usage_ledger.h"
 
 namespace gavel::statemachine {
 
@@ -77,6 +80,7 @@ public:
                   .age_clock = age_clock(globals_),
                   .spares_room = entry.spares_room,
                   .rows = rows_,
+                  .usage = &usage_,
                   .member = entry.request.member};
         deduplication_.expire(step);
         versions_.expire(step);
@@ -87,7 +91,7 @@ public:
         const bool is_certified = entry.caller.by == Caller::By::certificate;
         auto certified = is_certified ? registry_.state()->rights_of(entry.caller) : nullptr;
         Answer answer = answer_once(step, entry);
-        end_sessions_that_go_with_their_locks(step);
+        cleanup_.end_unclaimed(step);
         for (const SettledWait& wait : step.settled) deduplication_.settle(step, wait);
         // What keys were goes before anybody is told for long that there is no room.
         if (step.spares_room) versions_.make_room(step);
@@ -135,14 +139,19 @@ public:
         globals_ = globals;
         history_.finish_load(globals.history_floor);
         quotas_.count([this](std::string_view prefix) { return keys_.use_of(prefix); });
-        return locks_.finish_load() && keys_.finish_load() &&
-               versions_.finish_load(globals.versions_floor) && registry_.finish_load() &&
+        if (!locks_.finish_load() || !keys_.finish_load()) return false;
+        usage_ = count_usage();
+        return versions_.finish_load(globals.versions_floor) && registry_.finish_load() &&
                rows_.hash() == globals.rows_hash && members_.is_sound();
     }
 
-    // What a session that ends has to be freed of.
-    std::size_t owned_by(SessionId id) const {
-        return locks_.claim_of(id).held.size() + keys_.count_of(id);
+    UsageLedger count_usage() const {
+        UsageLedger usage;
+        sessions_.add_charges(usage);
+        locks_.add_charges(usage);
+        delays_.add_charges(usage);
+        add_held_key_charges(usage, sessions_, keys_);
+        return usage;
     }
 
     Authoriser authoriser_for(const Caller& caller) const {
@@ -150,10 +159,26 @@ public:
                 history_.floor(),   globals_.level, caller};
     }
 
+    // Returns the result that the command would have as the next one, and changes nothing.
+    template <class Previewed>
+    Applied look(const Previewed& command) {
+        Rows untouched;
+        Step step{.revision = globals_.applied + 1,
+                  .level = globals_.level,
+                  .age_clock = age_clock(globals_),
+                  .rows = untouched,
+                  .usage = &usage_};
+        Outcome outcome = preview(step, command);
+        return {.revision = globals_.applied,
+                .outcome = std::move(outcome),
+                .got = std::move(step.got)};
+    }
+
     Limits limits_;
     Globals globals_;
     Members members_{limits_, globals_};
     Rows rows_;
+    UsageLedger usage_;
     std::vector<WaitEvent> wait_events_;  // Every command reuses this, to save an allocation.
     Requests requests_{limits_};
     Deduplication deduplication_{limits_, globals_};
@@ -169,8 +194,25 @@ public:
     KeyDelays delays_;
     History history_{limits_};
     AccessRegistry registry_{limits_};
+    SessionCleanup cleanup_{limits_, sessions_, locks_, keys_, delays_};
+    AccessEnforcer enforcer_{registry_, sessions_, locks_, keys_, cleanup_};
 
 private:
+    Outcome preview(Step& step, const ConsulTransact& command) const {
+        ConsulDryRun planned = dry_run(step, command, {keys_, sessions_, delays_});
+        step.got = std::move(planned.results);
+        return std::move(planned.outcome);
+    }
+    Outcome preview(Step& step, const Transact& command) {
+        const auto is_get = [](const Operation& operation) {
+            return std::holds_alternative<GetOperation>(operation);
+        };
+        invariant(std::ranges::all_of(command.then, is_get) &&
+                      std::ranges::all_of(command.otherwise, is_get),
+                  "a transaction outside the log only reads");
+        return on(step, command);
+    }
+
     void note_indexes(const Step& step) {
         const auto is_of_a_key = [](const EventBody& event) {
             return std::holds_alternative<KeyPutEvent>(event) ||
@@ -280,24 +322,13 @@ private:
         initialise_new_globals(globals_, command.level, step.revision);
         globals_.level = command.level;
         if (globals_.level >= sequence_level) locks_.hand_on_all(step);
+        if (globals_.level >= tenant_level) enforcer_.on_upgrade(step);
         return Done{};
     }
 
     Outcome on(Step& step, const OpenSession& command) { return sessions_.open(step, command); }
 
-    // One that has lapsed is none any more to its client; one that goes on ending by his own wish
-    // is ended further.
-    Outcome on(Step& step, const EndSession& command) {
-        const auto ending = sessions_.find_ending(command.session);
-        const bool by_client = ending && *ending->ending == ReleaseReason::session_ended;
-        if (!sessions_.contains(command.session) && !by_client) {
-            return SessionNotFound{command.session};
-        }
-        end_sessions(step, {&command.session, 1}, ReleaseReason::session_ended);
-        const std::size_t left = owned_by(command.session);
-        if (left > 0) return SessionEnding{left};
-        return SessionEnded{};
-    }
+    Outcome on(Step& step, const EndSession& command) { return cleanup_.end(step, command); }
 
     Outcome on(Step& step, const ExpireSession& command) {
         return expire(step, command.leader_start, {&command.session, 1});
@@ -310,7 +341,7 @@ private:
     // has been replaced may not know of the keep-alives since.
     Outcome expire(Step& step, Revision leader_start, std::span<const SessionId> sessions) {
         if (leader_start != globals_.leader_start) return Done{};
-        end_sessions(step, sessions, ReleaseReason::session_expired);
+        cleanup_.end(step, sessions, ReleaseReason::session_expired);
         return Done{};
     }
 
@@ -333,26 +364,10 @@ private:
         registry_.remove_spent_invitations(step, globals_.epochs.back().members);
         return outcome;
     }
-    Outcome on(Step& step, const ChangeAccess& command) {
-        const Ptr<AccessState> before = registry_.state();
-        Outcome outcome = registry_.change(step, command);
-        auto* changed = std::get_if<AccessChanged>(&outcome);
-        // What is made takes nothing away, unless it is the switch or claims a certificate.
-        const bool only_adds = before->is_on() && before->certificates.size() ==
-                                                      registry_.state()->certificates.size();
-        if (changed == nullptr || (changed->created && only_adds)) return outcome;
-        std::vector<SessionId> revoked;
-        if (command.now) {
-            revoked = revoked_sessions(*before, *registry_.state(), command.change, sessions_,
-                                       locks_, keys_);
-        }
-        changed->sessions_ended = revoked.size();
-        enforce_access(step, revoked);
-        return outcome;
-    }
+    Outcome on(Step& step, const ChangeAccess& command) { return enforcer_.change(step, command); }
     Outcome on(Step& step, const NoteTokenUses& command) {
         registry_.record_token_uses(step, command);
-        if (registry_.expire(step)) enforce_access(step, {});
+        enforcer_.expire_tokens(step);
         return Done{};
     }
     Outcome on(Step& step, const ErasePast& command) {
@@ -415,77 +430,6 @@ private:
         const auto* transacted = std::get_if<Transacted>(&outcome);
         if (command == nullptr || transacted == nullptr) return {};
         return transaction_.got_before(*command, *transacted);
-    }
-
-    // Ends sessions, or goes on ending them, as far as one command may: their places in queues
-    // count, too. All of them are no sessions any more before anything is freed, so that nothing is
-    // granted to one of them on the way.
-    void end_sessions(Step& step, std::span<const SessionId> ids, ReleaseReason reason) {
-        const std::size_t most = limits_.ended_per_command;
-        std::vector<SessionId> ending;
-        Locks::Names touched;
-        std::size_t taken = 0;
-        for (const SessionId id : ids) {
-            if (taken >= most) break;
-            if (!sessions_.may_own(id)) continue;
-            taken += 1 + locks_.claim_of(id).size() + keys_.count_of(id);
-            if (sessions_.contains(id)) {
-                sessions_.end(step, id, reason);
-                locks_.leave_queues(step, id, touched);
-            }
-            ending.push_back(id);
-        }
-        std::size_t room = most;
-        for (const SessionId id : ending) room -= free_from(step, id, room, touched);
-        locks_.hand_on(step, std::move(touched));
-    }
-
-    // No wait outlives its right, so a grant needs no judgement of its own. The sessions lapse, for
-    // their clients may still believe in their locks. The leader frees what one command cannot.
-    void enforce_access(Step& step, std::span<const SessionId> revoked) {
-        Locks::Names touched;
-        const AccessState& access = *registry_.state();
-        locks_.end_waits(
-            step, [&access](const Waiter& waiter) { return may_keep_waiting(access, waiter); },
-            touched);
-        for (const SessionId id : revoked) {
-            sessions_.end(step, id, ReleaseReason::session_expired);
-            locks_.leave_queues(step, id, touched);
-        }
-        std::size_t room = limits_.ended_per_command;
-        for (const SessionId id : revoked) room -= free_from(step, id, room, touched);
-        locks_.hand_on(step, std::move(touched));
-    }
-
-    // Takes from a session that has ended what is its own, as far as there is room; forgets it once
-    // that is nothing. What it announced goes before what it held is handed on.
-    std::size_t free_from(Step& step, SessionId id, std::size_t room, Locks::Names& touched) {
-        const auto session = sessions_.find_ending(id);
-        if (!session) return 0;  // Named twice.
-        const bool expired = *session->ending == ReleaseReason::session_expired;
-        const DurationMs delay = expired ? session->lock_delay : 0;
-        const auto keys = keys_.end_session(step, *session, room);
-        for (const auto& key : keys) {
-            if (key->marks.holder != 0) delays_.begin(step, key->key, session->lock_delay);
-        }
-        std::size_t freed = keys.size();
-        freed += locks_.free_held(step, id, *session->ending, delay, room - freed, touched);
-        if (owned_by(id) == 0) sessions_.close(step, id);
-        return freed;
-    }
-
-    // They hold nothing and wait for nothing any more: all end, and their keys go as far as there
-    // is room.
-    void end_sessions_that_go_with_their_locks(Step& step) {
-        std::size_t room = limits_.ended_per_command;
-        Locks::Names none;
-        for (const SessionId id : std::exchange(step.unclaimed, {})) {
-            const auto session = sessions_.find(id);
-            if (session == nullptr || !session->ends_with_locks) continue;
-            if (locks_.claim_of(id).size() != 0) continue;
-            sessions_.end(step, id, ReleaseReason::session_ended);
-            room -= free_from(step, id, room, none);
-        }
     }
 
     void place(Row row, std::uint64_t hash) {
@@ -574,14 +518,16 @@ void Machine::check_invariants() const {
     invariant(impl_->history_.floor() == impl_->globals_.history_floor, "the floor is current");
     invariant(impl_->globals_.leader_start <= applied(), "the leader started in the past");
     const auto& ending = impl_->sessions_.ending();
-    invariant(impl_->sessions_.all().size() + ending.size() <= impl_->limits_.sessions,
+    const bool has_reserve = globals().level >= tenant_level && access()->is_on();
+    const std::size_t reserve = has_reserve ? limits().operator_reserve : 0;
+    invariant(impl_->sessions_.all().size() + ending.size() <= limits().sessions + reserve,
               "there are no more sessions than allowed");
     for (const auto& [id, session] : ending) {
         invariant(session->ending.has_value(), "a session that is kept aside has ended");
         invariant(!impl_->sessions_.contains(id), "a session that has ended does not live");
     }
     impl_->members_.check_invariants();
-    impl_->locks_.check_invariants();
+    impl_->locks_.check_invariants(reserve);
     invariant(impl_->versions_.floor() == impl_->globals_.versions_floor &&
                   impl_->versions_.floor() <= applied(),
               "the floor of the past is current, and in the past");
@@ -597,10 +543,8 @@ void Machine::check_invariants() const {
     impl_->history_.check_invariants();
     impl_->delays_.check_invariants();
     impl_->registry_.check_invariants();
-    if (!access()->is_on()) return;
-    for (const auto& waiter : waiters()) {
-        invariant(may_keep_waiting(*access(), *waiter), "no wait outlives its right");
-    }
+    impl_->enforcer_.check_invariants(globals().level);
+    invariant(impl_->usage_ == impl_->count_usage(), "the use of each identity is counted");
 }
 
 std::vector<Row> Machine::rows() const {
@@ -626,6 +570,13 @@ std::vector<Row> Machine::unsorted_rows() const {
 }
 
 const Ptr<AccessState>& Machine::access() const { return impl_->registry_.state(); }
+IdentityUsage Machine::usage_of(IdentityId identity) const {
+    IdentityUsage usage = impl_->usage_.of(identity);
+    usage.idempotency_keys = impl_->deduplication_.plain_keys_of(identity);
+    usage.clients = impl_->deduplication_.clients_of(identity);
+    usage.tokens = access()->token_count(identity);
+    return usage;
+}
 std::optional<Denied> Machine::denial(const Caller& caller, const Command& command) const {
     return impl_->authoriser_for(caller).denial(command);
 }
@@ -714,17 +665,8 @@ Revision Machine::last_change(std::string_view name, bool is_prefix) const {
     return past != nullptr ? revision_of(past->back().version->change) : 0;
 }
 
-Applied Machine::look(const ConsulTransact& command) const {
-    Rows untouched;
-    const Step step{.revision = applied() + 1,
-                    .level = globals().level,
-                    .age_clock = age_clock(globals()),
-                    .rows = untouched};
-    ConsulDryRun planned = dry_run(step, command, {impl_->keys_, impl_->sessions_, impl_->delays_});
-    return {.revision = applied(),
-            .outcome = std::move(planned.outcome),
-            .got = std::move(planned.results)};
-}
+Applied Machine::look(const ConsulTransact& command) const { return impl_->look(command); }
+Applied Machine::look(const Transact& command) const { return impl_->look(command); }
 
 std::uint64_t Machine::key_bytes(std::string_view prefix) const {
     return impl_->keys_.use_of(prefix).bytes;

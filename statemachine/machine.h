@@ -147,6 +147,7 @@ public:
     Revision last_change(std::string_view name, bool is_prefix) const;
     // What the command would tell if it were the next one.
     Applied look(const ConsulTransact& command) const;
+    Applied look(const Transact& command) const;  // Its branches must contain only gets.
     // What keys were at a revision, which is not above applied(). A list looks at so many names and
     // no more, and may end before `limit` is reached.
     KeyAt key_at(std::string_view key, Revision revision) const;

@@ -11,10 +11,14 @@ std::optional<Outcome> Sessions::forbids_another(const Step& step) const {
     if (step.spares_room) return StorageFull{};
     // One that is ending has its room still.
     const std::size_t present = sessions_.size() + ending_.size();
-    if (present >= limits_.sessions) return LimitReached{LimitReached::What::sessions};
-    const std::uint64_t own_max = step.allowance().sessions;
-    if (own_max != 0 && count_of(step.owner()) >= own_max) {
-        return LimitReached{LimitReached::What::own_sessions};
+    if (present >= limits_.sessions + step.reserve(limits_)) {
+        return LimitReached{LimitReached::What::sessions};
+    }
+    if (const std::uint64_t own_max = step.allowance().sessions; own_max != 0) {
+        // Below level 8, the sessions that are ending did not count.
+        const std::uint64_t own = step.level >= tenant_level ? step.usage->of(step.owner()).sessions
+                                                             : count_of(step.owner());
+        if (own >= own_max) return LimitReached{LimitReached::What::own_sessions};
     }
     if (auto no = quotas_.forbids_session(present)) return *std::move(no);
     return std::nullopt;
@@ -34,6 +38,9 @@ Outcome Sessions::open(Step& step, const OpenSession& command) {
                                                 .ends_with_locks = command.ends_with_locks,
                                                 .owner = step.owner(),
                                                 .consul = command.consul});
+    const Charge charge = charge_of(*session);
+    if (const auto exceeded = step.exceeded_limit(session->owner, charge.amount)) return *exceeded;
+    step.usage->add(charge);
     if (session->consul) step.changes_consul_session = true;
     if (session->owner != anonymous_id) note_owner(*session);
     step.rows.put(session_row(id), session);
@@ -86,6 +93,7 @@ void Sessions::close(Step& step, SessionId id) {
     RowKey row = session_row(id);
     const std::uint64_t hash = row_hash(row, at->second);
     step.rows.erase(std::move(row), hash);
+    step.usage->remove(charge_of(*at->second));
     ending_.erase(at);
 }
 
@@ -131,6 +139,25 @@ Ptr<Session> Sessions::find(SessionId id) const {
 Ptr<Session> Sessions::find_ending(SessionId id) const {
     const auto at = ending_.find(id);
     return at == ending_.end() ? nullptr : at->second;
+}
+
+const Session& Sessions::at(SessionId id) const {
+    if (const auto live = sessions_.find(id); live != sessions_.end()) return *live->second;
+    const auto ending = ending_.find(id);
+    invariant(ending != ending_.end(), "a holder's session exists");
+    return *ending->second;
+}
+
+std::vector<IdentityId> Sessions::owners() const {
+    std::vector<IdentityId> owners;
+    owners.reserve(by_owner_.size());
+    for (const auto& [owner, ids] : by_owner_) owners.push_back(owner);
+    return owners;
+}
+
+void Sessions::add_charges(UsageLedger& usage) const {
+    for (const auto& [id, session] : sessions_) usage.add(charge_of(*session));
+    for (const auto& [id, session] : ending_) usage.add(charge_of(*session));
 }
 
 void Sessions::append_rows(std::vector<Row>& rows) const {

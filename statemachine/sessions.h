@@ -38,10 +38,14 @@ public:
     const std::map<SessionId, Ptr<Session>>& all() const { return sessions_; }
     Ptr<Session> find_ending(SessionId id) const;
     const std::map<SessionId, Ptr<Session>>& ending() const { return ending_; }
+    const Session& at(SessionId id) const;  // It must live or be ending.
     // It lives, or it is ending: something may be its own.
     bool may_own(SessionId id) const { return contains(id) || ending_.contains(id); }
     // Those that live, in order.
     std::vector<SessionId> of(IdentityId owner, SessionId after, std::size_t limit) const;
+    // Returns the identities other than anonymous that have live sessions.
+    std::vector<IdentityId> owners() const;
+    void add_charges(UsageLedger& usage) const;
     void append_rows(std::vector<Row>& rows) const;
 
 private:

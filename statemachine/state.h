@@ -339,7 +339,7 @@ enum class Table : std::uint8_t {
     gaps = 15
 };
 
-// Names a row. Keys are at most 411 bytes and ordered bytewise:
+// Names a row. Keys have at most row_key_bytes_max bytes, and are ordered bytewise:
 //   sessions, history   8 bytes, big-endian id or revision
 //   locks, keys, delays the name
 //   waiters             8 bytes, big-endian place, and the lock's name

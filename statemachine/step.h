@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -8,6 +9,7 @@
 #include "statemachine/outcomes.h"
 #include "statemachine/rows/rows.h"
 #include "statemachine/state.h"
+#include "statemachine/usage_ledger.h"
 
 namespace gavel::statemachine {
 
@@ -25,6 +27,7 @@ struct Step {
     TimeMs age_clock{};  // Ages it.
     bool spares_room{};  // What would add to the state is refused.
     Rows& rows;
+    UsageLedger* usage{};  // This may be null only in a step that involves no session.
     // Who asked for it and why, as the command says.
     std::string_view author{};
     std::string_view reason{};
@@ -48,6 +51,12 @@ struct Step {
         return owner() != anonymous_id ? identity->name : std::string();
     }
     Allowance allowance() const { return rights != nullptr ? rights->allowance() : Allowance{}; }
+    // Returns the limit that forbids the caller to acquire `more` with a session of this owner.
+    std::optional<LimitReached> exceeded_limit(IdentityId session_owner,
+                                               const IdentityUsage& more) const {
+        if (level < tenant_level || rights == nullptr) return std::nullopt;
+        return statemachine::exceeded_limit(allowance(), usage->of(owner(), session_owner), more);
+    }
     // Returns by how much the caller may exceed a limit of the whole cluster.
     std::size_t reserve(const Limits& limits) const {
         const bool has_reserve =

@@ -36,14 +36,15 @@ struct QuotaView {
 
 // What one identity uses of the replicated resources that its Allowance limits.
 struct IdentityUsage {
-    std::uint64_t sessions{};
-    std::uint64_t locks{};  // This counts held locks, and keys that are held as Consul locks.
+    std::uint64_t sessions{};  // This includes ended sessions that still hold something.
+    std::uint64_t locks{};     // This counts held locks, and keys that are held as Consul locks.
     std::uint64_t waits{};
     // This counts the names and metadata of its sessions, holds, waits and lock-delays.
     std::uint64_t lock_bytes{};
+    // This counts running lock-delays, and the holds and waits of sessions that have a lock-delay.
     std::uint64_t lock_delays{};
-    std::uint64_t idempotency_keys{};
-    std::uint64_t clients{};  // This counts the client IDs of sequenced idempotency keys.
+    std::uint64_t idempotency_keys{};  // From level 8 on, a large record counts as several keys.
+    std::uint64_t clients{};           // This counts the client IDs of sequenced idempotency keys.
     std::uint64_t tokens{};
     bool operator==(const IdentityUsage&) const = default;
 };

@@ -5,6 +5,7 @@
 
 #include "core/requests/cost.h"
 #include "proto/codec.h"
+#include "statemachine/access/access_state.h"
 #include "statemachine/client_response.h"
 
 namespace gavel::core {
@@ -19,7 +20,8 @@ void ClientRequests::submit(std::uint64_t ticket, Submission&& submission) {
     const bool must_queue = !lanes.empty();
     std::uint64_t cost = cost_of(submission.command, context_.machine, submission.caller);
     if (!must_queue) {
-        if (!admission_.is_expensive(cost)) return start(ticket, std::move(submission));
+        if (!admission_.is_expensive(cost) || is_urgent(submission))
+            return start(ticket, std::move(submission));
     } else if (cost == 0 || is_bulky_acquire(submission.command)) {
         cost = contended_cost_of(submission.command, context_.machine);
     }
@@ -49,10 +51,11 @@ void ClientRequests::start(std::uint64_t ticket, Submission&& submission) {
     if (context_.health.shutting_down || context_.has_left()) {
         return fail(ticket, Failure::Kind::shutting_down);
     }
-    if (!reserve_number(ticket == 0)) return fail(ticket, Failure::Kind::overloaded);
+    const std::size_t reserve = reserve_for(submission.caller);
+    if (!reserve_number(ticket == 0, reserve)) return fail(ticket, Failure::Kind::overloaded);
     const auto acquire = acquire_of(submission.command);
     const statemachine::DurationMs wait = acquire ? acquire->wait : 0;
-    if (wait > 0 && waits_.size() >= context_.config.limits.waits) {
+    if (wait > 0 && waits_.size() >= context_.config.limits.waits + reserve) {
         return fail(ticket, Failure::Kind::overloaded);
     }
     const statemachine::FormatLevel level = context_.globals().level;
@@ -86,10 +89,24 @@ void ClientRequests::start(std::uint64_t ticket, Submission&& submission) {
     dispatch(command);
 }
 
+// Returns by how much the caller may exceed this member's limits.
+std::size_t ClientRequests::reserve_for(const statemachine::Caller& caller) const {
+    const statemachine::AccessState& access = *context_.machine.access();
+    const auto rights = access.is_on() ? access.rights_of(caller) : nullptr;
+    return rights && rights->is_operator() ? context_.config.limits.operator_reserve : 0;
+}
+
+// An operator must be able to stop the tenant that fills the admission queue.
+bool ClientRequests::is_urgent(const Submission& submission) const {
+    const auto* access = std::get_if<statemachine::ChangeAccess>(&submission.command);
+    return access != nullptr && !std::holds_alternative<statemachine::AddToken>(access->change) &&
+           reserve_for(submission.caller) > 0;
+}
+
 // The window of numbers that the state remembers must span all outstanding commands.
-bool ClientRequests::reserve_number(bool for_filler) {
+bool ClientRequests::reserve_number(bool for_filler, std::size_t reserve) {
     const std::size_t window = context_.machine.limits().request_window;
-    while (!pending_.empty() && (pending_.size() >= context_.config.limits.submissions ||
+    while (!pending_.empty() && (pending_.size() >= context_.config.limits.submissions + reserve ||
                                  last_number_ + 1 - pending_.begin()->first >= window)) {
         // A filler may be lost, and must not shut clients out until it times out.
         if (for_filler || !pending_.begin()->second.is_filler()) return false;

@@ -67,7 +67,9 @@ private:
     };
 
     void start(std::uint64_t ticket, Submission&& submission);
-    bool reserve_number(bool for_filler);
+    std::size_t reserve_for(const statemachine::Caller& caller) const;
+    bool is_urgent(const Submission& submission) const;
+    bool reserve_number(bool for_filler, std::size_t reserve);
     void dispatch(Pending& command);
     void fail(std::uint64_t ticket, Failure::Kind kind);
     void release(std::uint64_t ticket);

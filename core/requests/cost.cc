@@ -77,8 +77,15 @@ struct CostEstimator {
     std::uint64_t operator()(const ConsulOperation& one) const {
         return name_cost / 4 + one.value.size() + (one.names_a_tree() ? tree(one.key) : 0);
     }
-    std::uint64_t operator()(const ChangeAccess&) const { return access_state_copy(); }
-    std::uint64_t operator()(const NoteTokenUses&) const { return access_state_copy(); }
+    std::uint64_t operator()(const ChangeAccess& access) const {
+        if (std::holds_alternative<SignIn>(access.change)) return 0;
+        if (std::holds_alternative<RotateToken>(access.change)) return token_change();
+        const auto* set = std::get_if<SetIssuer>(&access.change);
+        return name_cost / 4 * access_entries() + (set != nullptr ? set->issuer.keys.size() : 0);
+    }
+    std::uint64_t operator()(const NoteTokenUses& uses) const {
+        return token_change() + name_cost / 4 * uses.tokens.size();
+    }
     // All other commands are cheap. That includes a get, whose value is shared and not copied.
     template <class Cheap>
     std::uint64_t operator()(const Cheap&) const {
@@ -96,18 +103,21 @@ struct CostEstimator {
         return cost;
     }
 
-    std::uint64_t access_state_copy() const {
+    std::uint64_t access_entries() const {
         const AccessState& access_state = *state.access();
-        return name_cost / 4 *
-               (access_state.policies.size() + 2 * access_state.identities.size() +
-                access_state.tokens.size() + access_state.certificates.size());
+        return access_state.policies.size() + 2 * access_state.identities.size() +
+               access_state.tokens.size() + access_state.certificates.size() +
+               access_state.issuers.size();
     }
+
+    // This rebuilds no rights, but compares the states to find the waits that must end.
+    std::uint64_t token_change() const { return 4 * access_entries(); }
 
     std::uint64_t below(const std::string& key) const { return tree(key + '/'); }
 
     std::uint64_t tree(const std::string& prefix) const {
         return sum(state.keys(prefix, {}, names_counted),
-                   [](const auto& one) { return name_cost + size_of(one); });
+                   [](const auto& one) { return name_cost + one->key.size() + size_of(one); });
     }
 
     std::uint64_t waiting(const std::string& name, SessionId session) const {

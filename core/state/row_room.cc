@@ -41,6 +41,21 @@ struct Content {
     std::uint64_t operator()(const Ptr<Waiter>& waiter) const {
         return fixed + waiter->details.metadata.size() + waiter->caller.bytes();
     }
+    std::uint64_t operator()(const Ptr<Policy>& policy) const {
+        std::uint64_t bytes = fixed;
+        for (const Rule& rule : policy->rules) bytes += rule.name.size();
+        return bytes;
+    }
+    std::uint64_t operator()(const Ptr<Issuer>& issuer) const {
+        std::uint64_t bytes =
+            fixed + issuer->issuer.size() + issuer->audience.size() + issuer->keys.size();
+        for (const ClaimRule& rule : issuer->rules) {
+            bytes += rule.identity.size();
+            for (const ClaimPattern& one : rule.claims)
+                bytes += one.claim.size() + one.pattern.size();
+        }
+        return bytes;
+    }
     template <class T>
     std::uint64_t operator()(const Ptr<T>&) const {
         return fixed;

@@ -1,6 +1,7 @@
 #include "statemachine/consul/dry_run.h"
 
 #include <algorithm>
+#include <optional>
 
 #include "statemachine/keys/draft.h"
 
@@ -31,9 +32,10 @@ public:
         }
         if (!outcome.succeeded()) return {outcome};
 
-        if (may_add_delay_ && tables_.delays.size() >= limits_.locks_held)
+        if (may_add_delay_ && !has_room_for_delays())
             return {LimitReached{LimitReached::What::locks}};
         auto changes = draft_.changes();
+        if (const auto exceeded = exceeded_own_limit(changes)) return {*exceeded};
         if (auto refused = tables_.keys.refusal(step_, changes)) return {*std::move(refused)};
         return {outcome, std::move(changes), std::move(results_)};
     }
@@ -42,6 +44,26 @@ private:
     // Each key of a tree counts as this many extra bytes, so that the limit also bounds empty
     // values.
     static constexpr std::uint64_t name_bytes = 128;
+
+    // Sessions that end can take the table beyond the reserve, so an operator's own use counts too.
+    bool has_room_for_delays() const {
+        const std::size_t reserve = step_.reserve(limits_);
+        return tables_.delays.size() < limits_.locks_held + reserve ||
+               step_.usage->of(step_.owner()).lock_delays < reserve;
+    }
+
+    std::optional<LimitReached> exceeded_own_limit(const std::vector<KeyChange>& changes) const {
+        IdentityUsage more;
+        IdentityId owner = step_.owner();
+        for (const auto& [before, after] : changes) {
+            const SessionId holder = after ? after->marks.holder : 0;
+            if (holder == 0 || (before && before->marks.holder == holder)) continue;
+            const Charge charge = charge_of(tables_.sessions.at(holder), *after);
+            more += charge.amount;
+            if (charge.identity != step_.owner()) owner = charge.identity;
+        }
+        return step_.exceeded_limit(owner, more);
+    }
 
     // Consul's leader makes these checks before it proposes, so they hide all other failures.
     Verdict precheck(const ConsulOperation& operation) const {
@@ -126,9 +148,9 @@ private:
 
     Judged remove_tree(const ConsulOperation& operation) {
         auto names = draft_.names_with(operation.key, limits_.deleted_at_once + 1);
-        const bool has_more =
-            operation.verb == Verb::prune && names.size() > limits_.deleted_at_once;
-        if (has_more) names.resize(limits_.deleted_at_once);
+        const std::size_t fitting = draft_.deletable_count(names);
+        const bool has_more = operation.verb == Verb::prune && fitting < names.size();
+        if (has_more) names.resize(fitting);
         for (const auto& name : names) draft_.remove(name);
         return {Verdict::done, has_more ? 1U : 0U};
     }

@@ -6,9 +6,12 @@
 
 namespace gavel::statemachine {
 
-void KeyDelays::begin(Step& step, const std::string& key, DurationMs delay) {
-    if (delay <= 0 || covers(key)) return;
-    auto row = std::make_shared<const KeyDelay>(KeyDelay{key, step.revision, delay});
+void KeyDelays::begin(Step& step, const std::string& key, const Session& holder) {
+    if (holder.lock_delay <= 0 || covers(key)) return;
+    const IdentityId owner = step.level >= tenant_level ? holder.owner : anonymous_id;
+    auto row =
+        std::make_shared<const KeyDelay>(KeyDelay{key, step.revision, holder.lock_delay, owner});
+    step.usage->add(charge_of(*row));
     step.rows.put(delay_row(key), row);
     load(std::move(row));
 }
@@ -18,6 +21,7 @@ void KeyDelays::end(Step& step, const EndKeyDelays& command) {
     if (ended.empty()) return;
     for (const Ptr<KeyDelay>& delay : ended.mapped()) {
         step.rows.erase(delay_row(delay->key), row_hash(delay_row(delay->key), delay));
+        step.usage->remove(charge_of(*delay));
         by_key_.erase(delay->key);
     }
 }
@@ -33,6 +37,10 @@ void KeyDelays::load(Ptr<KeyDelay> delay) {
     if (!by_key_.emplace(delay->key, delay).second) return;
     const EndKeyDelays end{delay->begun, delay->delay};
     by_end_[end].push_back(std::move(delay));
+}
+
+void KeyDelays::add_charges(UsageLedger& usage) const {
+    for (const auto& [key, delay] : by_key_) usage.add(charge_of(*delay));
 }
 
 void KeyDelays::append_rows(std::vector<Row>& rows) const {

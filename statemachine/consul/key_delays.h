@@ -13,7 +13,8 @@ namespace gavel::statemachine {
 // execution of the command that began it, because only then can the holder notice its loss.
 class KeyDelays {
 public:
-    void begin(Step& step, const std::string& key, DurationMs delay);
+    // Begins the lock-delay of the session that held the key.
+    void begin(Step& step, const std::string& key, const Session& holder);
     void end(Step& step, const EndKeyDelays& command);
 
     bool covers(std::string_view key) const { return by_key_.contains(key); }
@@ -21,6 +22,7 @@ public:
     std::vector<EndKeyDelays> ends() const;
 
     void load(Ptr<KeyDelay> delay);
+    void add_charges(UsageLedger& usage) const;
     void append_rows(std::vector<Row>& rows) const;
     void check_invariants() const;
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "statemachine/deduplication/admission.h"
@@ -14,31 +15,47 @@ namespace gavel::statemachine {
 // client: that of its latest write. A client has one write open at a time, so a new sequence number
 // acknowledges the others.
 //
-// A full table evicts its oldest record and raises Globals::clients_floor to that record's
-// revision. A write executes above the revision in its key. So if that revision is at or above the
-// floor, the write's record cannot have been evicted, and a missing record proves that the write is
-// new. Otherwise the write is refused. Eviction is thus safe, and clients need not register.
+// An eviction raises a floor to the revision of the evicted record. A write executes above the
+// revision in its key. So if that revision is at or above the floor, the write's record cannot have
+// been evicted, and a missing record proves that the write is new. Otherwise the write is refused.
+// Eviction is thus safe, and clients need not register.
+//
+// A full table evicts from the identity with the most bytes, and raises only that identity's floor.
+// The floor of anonymous is Globals::clients_floor. It applies to all identities, because each may
+// repeat a write that it first sent without credentials. The floor of any other identity is a
+// record with a reserved name, which has the revision and the time of the evicted record.
 class ClientSequences {
 public:
     ClientSequences(const Limits& limits, Globals& globals) : limits_(limits), globals_(globals) {}
 
-    admission::Decision admit(const Step& step, const SequencedKey& key,
-                              std::uint64_t fingerprint) const;
+    // An identity at its limit gives up its oldest clients here, if they have been idle for long.
+    admission::Decision admit(Step& step, const SequencedKey& key, std::uint64_t fingerprint,
+                              const Command& command);
     void record(Step& step, const SequencedKey& key, std::uint64_t fingerprint,
                 const Outcome& outcome);
     void settle(Step& step, const SettledWait& wait) { records_.settle(step, wait); }
 
-    std::size_t size() const { return records_.size(); }
-    void load(const WriteRecord& record) { records_.load(record); }
+    std::size_t size() const { return records_.size() - floor_count_; }
+    std::size_t count_of(IdentityId owner) const;
+    void load(const WriteRecord& record);
     void append_rows(std::vector<Row>& rows) const { records_.append_rows(rows); }
     void check_invariants() const;
 
 private:
-    DurationMs retained(TimeMs now) const;
+    using Summary = WriteRecords::Summary;
+
+    Summary floor_of(IdentityId owner) const;
+    DurationMs retained(TimeMs now, TimeMs floor_at) const;
+    bool fits_allowance(Step& step);
+    std::optional<Summary> oldest_client_of(IdentityId owner) const;
+    void evict_from_full_table(Step& step);
+    void evict(Step& step, const Summary& client);
+    void evict_below_common_floor(Step& step, const Summary& record);
 
     const Limits& limits_;
     Globals& globals_;
     WriteRecords records_;
+    std::size_t floor_count_{};  // These records are floors, not clients.
 };
 
 }  // namespace gavel::statemachine

@@ -16,7 +16,7 @@ admission::Decision Deduplication::admit(Step& step, const IdempotencyKey& key,
     }
     if (step.level < sequence_level) return legacy_.admit(step, key.key, command);
     if (const auto sequenced = parse_sequenced_key(key.key)) {
-        return clients_.admit(step, *sequenced, key.fingerprint);
+        return clients_.admit(step, *sequenced, key.fingerprint, command);
     }
     return plain_.admit(step, key, command);
 }
@@ -44,6 +44,10 @@ DeduplicationUsage Deduplication::use() const {
             .clients = clients_.size(),
             .used = counts_bytes ? plain_.shared_bytes() : legacy_.young_count(age_clock(globals_)),
             .capacity = counts_bytes ? limits_.idempotency_bytes : Idempotency::most(limits_)};
+}
+
+std::uint64_t Deduplication::plain_keys_of(IdentityId owner) const {
+    return globals_.level >= sequence_level ? plain_.keys_of(owner) : legacy_.count_of(owner);
 }
 
 std::optional<TimeMs> Deduplication::next_early_expiry() const {

@@ -37,6 +37,9 @@ public:
     DeduplicationUsage use() const;
     // Unlike use(), this takes constant time at every level.
     std::size_t plain_key_count() const { return legacy_.count() + plain_.size(); }
+    // These two return what counts against the identity's limits.
+    std::uint64_t plain_keys_of(IdentityId owner) const;
+    std::uint64_t clients_of(IdentityId owner) const { return clients_.count_of(owner); }
     std::optional<TimeMs> next_early_expiry() const;
 
     void load(Ptr<IdempotencyRecord> record, std::uint64_t hash) {

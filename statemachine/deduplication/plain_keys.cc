@@ -11,11 +11,15 @@ namespace {
 // The leader's own commands remove more, so that an idle cluster empties a full table in minutes.
 constexpr std::size_t keys_expired_by_a_client = 8;
 constexpr std::size_t keys_expired_by_the_leader = 1'024;
+// Together these take more space than any one record.
+constexpr std::size_t keys_given_up_max = 64;
 // While storage is low, all reserves together must fit into what is left of the state's share.
 constexpr std::uint64_t low_storage_reserve_divisor = 16;
 
 // Returns the reserve that a command may use, or KeyPool::shared if it has none.
 struct ReserveOf {
+    bool is_operator{};  // Tenants must not be able to fill the reserve for administration.
+
     template <OneOf<DeleteKey, DeletePrefix, ErasePast> Delete>
     KeyPool operator()(const Delete& /*command*/) const {
         return KeyPool::deletes;
@@ -31,11 +35,13 @@ struct ReserveOf {
         return KeyPool::locks;
     }
     KeyPool operator()(const ReleaseLock& command) const {
-        return command.force ? KeyPool::administration : KeyPool::locks;
+        if (!command.force) return KeyPool::locks;
+        return is_operator ? KeyPool::administration : KeyPool::deletes;
     }
-    template <OneOf<ChangeMembers, ChangeAccess> AdminCommand>
-    KeyPool operator()(const AdminCommand& /*command*/) const {
-        return KeyPool::administration;
+    KeyPool operator()(const ChangeMembers& /*command*/) const { return KeyPool::administration; }
+    KeyPool operator()(const ChangeAccess& command) const {
+        const bool is_invitation = std::holds_alternative<AddToken>(command.change);
+        return is_operator || is_invitation ? KeyPool::administration : KeyPool::shared;
     }
     template <
         OneOf<PutKey, Transact, RollBack, ConsulTransact, LeaderStart, ExpireSession,
@@ -56,7 +62,7 @@ void PlainKeys::expire(Step& step) {
         const DurationMs retention =
             has_many() ? limits_.idempotency_least_ms : limits_.idempotency_ms;
         if (!oldest || step.age_clock - oldest->at < retention) return;
-        erase(step, oldest->name.owner, oldest->revision);
+        records_.erase(step, oldest->revision);
     }
 }
 
@@ -79,11 +85,16 @@ admission::Decision PlainKeys::admit(Step& step, const IdempotencyKey& key,
     // sessions and locks are rejected from then on.
     const bool lacks_storage =
         (key.storage_is_low || step.spares_room) && records_.size() >= limits_.idempotency_keys;
-    if (!lacks_storage && shared_bytes() < limits_.idempotency_bytes) return admission::Record{};
+    const std::uint64_t extra_bytes = step.reserve(limits_) * WriteRecords::record_bytes;
+    if (!lacks_storage && shared_bytes() < limits_.idempotency_bytes + extra_bytes) {
+        return admission::Record{};
+    }
 
-    const KeyPool reserve = std::visit(ReserveOf{}, command);
+    const bool is_operator = step.rights == nullptr || step.rights->is_operator();
+    const KeyPool reserve = std::visit(ReserveOf{is_operator}, command);
     const std::uint64_t reserve_bytes =
-        limits_.idempotency_reserve_bytes / (lacks_storage ? low_storage_reserve_divisor : 1);
+        limits_.idempotency_reserve_bytes / (lacks_storage ? low_storage_reserve_divisor : 1) +
+        extra_bytes;
     if (reserve != KeyPool::shared && records_.bytes(reserve) < reserve_bytes) {
         return admission::Record{reserve};
     }
@@ -100,7 +111,7 @@ std::optional<WriteRecord> PlainKeys::find_first_use(Step& step, const Idempoten
     };
     if (auto own = records_.find(write_name(step.owner(), key.key))) {
         if (is_live(*own)) return own;
-        erase(step, step.owner(), own->revision);
+        records_.erase(step, own->revision);
     }
     if (step.owner() == anonymous_id) return std::nullopt;
     // The client may have sent its first attempt before it had a token.
@@ -116,12 +127,17 @@ bool PlainKeys::fits_allowance(Step& step, const Command& command) {
     const bool gets_double = std::holds_alternative<ReleaseLock>(command) ||
                              std::holds_alternative<EndSession>(command) ||
                              std::holds_alternative<ChangeAccess>(command);
-    const auto own = by_owner_.find(step.owner());
-    if (own == by_owner_.end() || own->second.size() / (gets_double ? 2 : 1) < allowed) return true;
-    const auto oldest = records_.summary(*own->second.begin());
-    if (step.age_clock - oldest.at < limits_.idempotency_least_ms) return false;
-    erase(step, step.owner(), oldest.revision);
+    for (std::size_t given_up = 0; given_up < keys_given_up_max; ++given_up) {
+        if (keys_of(step.owner()) / (gets_double ? 2 : 1) < allowed) break;
+        const auto oldest = records_.oldest_of(step.owner());
+        if (!oldest || step.age_clock - oldest->at < limits_.idempotency_least_ms) return false;
+        records_.erase(step, oldest->revision);
+    }
     return true;
+}
+
+std::uint64_t PlainKeys::keys_of(IdentityId owner) const {
+    return (records_.bytes_of(owner) + WriteRecords::record_bytes - 1) / WriteRecords::record_bytes;
 }
 
 void PlainKeys::record(Step& step, const IdempotencyKey& key, KeyPool pool,
@@ -132,26 +148,6 @@ void PlainKeys::record(Step& step, const IdempotencyKey& key, KeyPool pool,
                         .at = step.age_clock,
                         .pool = pool,
                         .outcome = outcome});
-    by_owner_[step.owner()].insert(step.revision);
-}
-
-void PlainKeys::erase(Step& step, IdentityId owner, Revision revision) {
-    records_.erase(step, revision);
-    const auto own = by_owner_.find(owner);
-    own->second.erase(revision);
-    if (own->second.empty()) by_owner_.erase(own);
-}
-
-void PlainKeys::load(const WriteRecord& record) {
-    records_.load(record);
-    by_owner_[record.name.owner].insert(record.revision);
-}
-
-void PlainKeys::check_invariants() const {
-    records_.check_invariants();
-    std::size_t owned = 0;
-    for (const auto& [owner, revisions] : by_owner_) owned += revisions.size();
-    invariant(owned == records_.size(), "each plain key is counted for its owner");
 }
 
 }  // namespace gavel::statemachine

@@ -1,9 +1,6 @@
 #pragma once
 
-#include <absl/container/btree_set.h>
-
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <vector>
 
@@ -29,26 +26,26 @@ public:
     // keys.
     std::optional<TimeMs> next_early_expiry() const;
 
-    // An identity at its limit gives up its oldest key here, if that is old enough.
+    // An identity at its limit gives up its oldest keys here, if they are old enough.
     admission::Decision admit(Step& step, const IdempotencyKey& key, const Command& command);
     void record(Step& step, const IdempotencyKey& key, KeyPool pool, const Outcome& outcome);
     void settle(Step& step, const SettledWait& wait) { records_.settle(step, wait); }
 
     std::size_t size() const { return records_.size(); }
     std::uint64_t shared_bytes() const { return records_.bytes(KeyPool::shared); }
-    void load(const WriteRecord& record);
+    // A record with a large outcome counts as several keys.
+    std::uint64_t keys_of(IdentityId owner) const;
+    void load(const WriteRecord& record) { records_.load(record); }
     void append_rows(std::vector<Row>& rows) const { records_.append_rows(rows); }
-    void check_invariants() const;
+    void check_invariants() const { records_.check_invariants(); }
 
 private:
     bool has_many() const { return records_.size() > limits_.idempotency_keys / 2; }
     std::optional<WriteRecord> find_first_use(Step& step, const IdempotencyKey& key);
     bool fits_allowance(Step& step, const Command& command);
-    void erase(Step& step, IdentityId owner, Revision revision);
 
     const Limits& limits_;
     WriteRecords records_;
-    std::map<IdentityId, absl::btree_set<Revision>> by_owner_;
 };
 
 }  // namespace gavel::statemachine

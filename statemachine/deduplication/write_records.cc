@@ -1,5 +1,6 @@
 #include "statemachine/deduplication/write_records.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/exhaustive.h"
@@ -57,6 +58,36 @@ std::optional<WriteRecords::Summary> WriteRecords::oldest() const {
     return Summary{stored->name, revision, stored->at};
 }
 
+std::optional<WriteRecords::Summary> WriteRecords::summary(const WriteName& name) const {
+    const auto found = by_name_.find(name);
+    if (found == by_name_.end()) return std::nullopt;
+    return summary(found->second);
+}
+
+std::size_t WriteRecords::count_of(IdentityId owner) const {
+    const auto own = by_owner_.find(owner);
+    return own == by_owner_.end() ? 0 : own->second.revisions.size();
+}
+
+std::uint64_t WriteRecords::bytes_of(IdentityId owner) const {
+    const auto own = by_owner_.find(owner);
+    return own == by_owner_.end() ? 0 : own->second.bytes;
+}
+
+std::optional<WriteRecords::Summary> WriteRecords::oldest_of(IdentityId owner,
+                                                             Revision after) const {
+    const auto own = by_owner_.find(owner);
+    if (own == by_owner_.end()) return std::nullopt;
+    const auto first = own->second.revisions.upper_bound(after);
+    if (first == own->second.revisions.end()) return std::nullopt;
+    return summary(*first);
+}
+
+IdentityId WriteRecords::heaviest_owner() const {
+    const auto bytes = [](const auto& own) { return own.second.bytes; };
+    return std::ranges::max_element(by_owner_, {}, bytes)->first;
+}
+
 // A binary search over revisions works because the age clock never goes back.
 std::optional<TimeMs> WriteRecords::first_time_after(TimeMs time) const {
     if (by_revision_.empty() || by_revision_.rbegin()->second->at <= time) return std::nullopt;
@@ -101,6 +132,9 @@ void WriteRecords::insert(const WriteRecord& record) {
                                                         record.fingerprint, record.at, record.pool,
                                                         PackedOutcome(record.outcome)});
     bytes_.at(static_cast<std::size_t>(record.pool)) += stored->bytes();
+    Owned& own = by_owner_[record.name.owner];
+    own.revisions.insert(own.revisions.end(), record.revision);
+    own.bytes += stored->bytes();
     by_revision_.emplace_hint(by_revision_.end(), record.revision, std::move(stored));
 }
 
@@ -108,6 +142,10 @@ void WriteRecords::erase_row(Step& step, Revision revision) {
     const auto found = by_revision_.find(revision);
     auto record = std::make_shared<const WriteRecord>(found->second->unpack(revision));
     bytes_.at(static_cast<std::size_t>(record->pool)) -= found->second->bytes();
+    const auto own = by_owner_.find(record->name.owner);
+    own->second.revisions.erase(revision);
+    own->second.bytes -= found->second->bytes();
+    if (own->second.revisions.empty()) by_owner_.erase(own);
     by_revision_.erase(found);
     RowKey row = write_row(*record);
     const std::uint64_t hash = row_hash(row, std::move(record));
@@ -137,6 +175,18 @@ void WriteRecords::check_invariants() const {
         counted.at(static_cast<std::size_t>(found->second->pool)) += found->second->bytes();
     }
     invariant(counted == bytes_, "the bytes of write records are counted");
+    std::size_t owned = 0;
+    for (const auto& [owner, own] : by_owner_) {
+        std::uint64_t bytes = 0;
+        for (const Revision revision : own.revisions) {
+            const Stored& stored = existing_record(by_revision_, revision);
+            invariant(stored.name.owner == owner, "a write record is listed for its owner");
+            bytes += stored.bytes();
+        }
+        invariant(bytes == own.bytes, "the bytes of each owner are counted");
+        owned += own.revisions.size();
+    }
+    invariant(owned == size(), "each write record is counted for its owner");
 }
 
 }  // namespace gavel::statemachine

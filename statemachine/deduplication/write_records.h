@@ -1,9 +1,11 @@
 #pragma once
 
 #include <absl/container/btree_map.h>
+#include <absl/container/btree_set.h>
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -39,6 +41,12 @@ public:
     std::size_t size() const { return by_revision_.size(); }
     std::uint64_t bytes(KeyPool pool) const { return bytes_.at(static_cast<std::size_t>(pool)); }
 
+    std::optional<Summary> summary(const WriteName& name) const;
+    std::size_t count_of(IdentityId owner) const;
+    std::uint64_t bytes_of(IdentityId owner) const;
+    std::optional<Summary> oldest_of(IdentityId owner, Revision after = 0) const;
+    IdentityId heaviest_owner() const;  // There must be a record.
+
     // Replaces the record of the same name, if there is one.
     void put(Step& step, const WriteRecord& record);
     void erase(Step& step, Revision revision);
@@ -62,11 +70,17 @@ private:
         std::uint64_t bytes() const { return record_bytes + outcome.heap_bytes(); }
     };
 
+    struct Owned {
+        absl::btree_set<Revision> revisions;
+        std::uint64_t bytes{};
+    };
+
     void insert(const WriteRecord& record);
     void erase_row(Step& step, Revision revision);
 
     absl::btree_map<Revision, std::unique_ptr<const Stored>> by_revision_;
     absl::btree_map<WriteName, Revision> by_name_;
+    std::map<IdentityId, Owned> by_owner_;  // No entry is empty.
     std::array<std::uint64_t, static_cast<std::size_t>(KeyPool::administration) + 1> bytes_{};
 };
 

@@ -45,6 +45,12 @@ void Idempotency::expire(Step& step) {
     }
 }
 
+std::size_t Idempotency::count_of(IdentityId owner) const {
+    if (owner == anonymous_id) return records_.size() - owned_;
+    const auto own = by_owner_.find(owner);
+    return own == by_owner_.end() ? 0 : own->second.size();
+}
+
 std::size_t Idempotency::young_count(TimeMs now) const {
     std::size_t young = records_.size();
     for (const auto& [revision, at] : by_age_) {

@@ -33,6 +33,7 @@ public:
     // An identity at its allowance gives up its oldest key, if that is old enough.
     admission::Decision admit(Step& step, std::string_view key, const Command& command);
     std::size_t count() const { return records_.size(); }
+    std::size_t count_of(IdentityId owner) const;
     // Without the keys that are only waiting to be removed.
     std::size_t young_count(TimeMs now) const;
     // The age clock's time at which the oldest key expires. Nothing while there are few keys.

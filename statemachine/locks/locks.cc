@@ -109,10 +109,8 @@ Outcome Locks::take(Step& step, const Asked& asked) {
     if (claims_.of(asked.session).size() + asked.locks.size() > limits_.locks_per_session) {
         return LimitReached{LimitReached::What::locks_per_session};
     }
-    // One under delay was held and is about to be held again: it keeps its room.
-    if (held_ + delayed_.size() + asked.locks.size() > limits_.locks_held) {
-        return LimitReached{LimitReached::What::locks};
-    }
+    if (!has_room_to_hold(step, asked.locks.size())) return LimitReached{LimitReached::What::locks};
+    if (const auto exceeded = exceeded_own_limit(step, asked, hold_amount)) return *exceeded;
     const SessionId session = session_of(step, asked);
     for (const Wanted& wanted : asked.locks) {
         grant(step, wake(wanted.name),
@@ -158,7 +156,7 @@ Outcome Locks::enqueue(Step& step, const Asked& asked, const std::string& blocke
                    .identity = step.owner(),
                    .leave_after = asked.leave_after,
                    .member = asked.leave_after > 0 ? step.member : MemberNumber{}});
-        count_wait(*waiter);
+        step.usage->add(charge_for(*waiter));
         step.rows.put(waiter_row(*waiter), waiter);
         activity_.record(step.revision, at->first, session);
         if (entry.queue.empty()) waited_.emplace(at->first, at);
@@ -182,22 +180,54 @@ std::optional<Outcome> Locks::no_room_to_wait(const Step& step, const Asked& ask
     if (claims_.of(asked.session).size() + more > limits_.locks_per_session) {
         return LimitReached{LimitReached::What::locks_per_session};
     }
-    // Every place may become a grant, so that both together are bounded as well.
-    const bool full =
-        waiting_ + more > limits_.waiters ||
-        held_ + delayed_.size() + waiting_ + more > limits_.locks_held + limits_.waiters;
-    if (full) return LimitReached{LimitReached::What::waiters};
+    if (waiting_ + more > limits_.waiters + step.reserve(limits_) ||
+        !has_room_for_claims(step, more)) {
+        return LimitReached{LimitReached::What::waiters};
+    }
+    // This is the only one of the caller's limits for locks that also exists below level 8.
     const std::uint64_t own_max = step.allowance().waits;
-    const auto own = waits_of_.find(step.owner());
-    if (own_max != 0 && (own == waits_of_.end() ? 0 : own->second) + more > own_max) {
+    if (own_max != 0 && step.usage->of(step.owner()).waits + more > own_max) {
         return LimitReached{LimitReached::What::own_waits};
     }
+    if (const auto exceeded = exceeded_own_limit(step, asked, wait_amount)) return *exceeded;
     return std::nullopt;
 }
 
-void Locks::uncount_wait(const Waiter& waiter) {
-    const auto own = waits_of_.find(waiter.identity);
-    if (--own->second == 0) waits_of_.erase(own);
+// A delayed lock counts, because it is about to be held again.
+bool Locks::has_room_to_hold(const Step& step, std::size_t more) const {
+    const std::size_t reserve = step.reserve(limits_);
+    if (held_ + delayed_.size() + more <= limits_.locks_held + reserve) return true;
+    // Grants from queues can take the total beyond the reserve, which an operator must not lose.
+    return step.usage->of(step.owner()).locks + more <= reserve && has_room_for_claims(step, more);
+}
+
+// Every wait may become a hold, so their sum is bounded as well.
+bool Locks::has_room_for_claims(const Step& step, std::size_t more) const {
+    return held_ + delayed_.size() + waiting_ + more <=
+           limits_.locks_held + limits_.waiters + step.reserve(limits_);
+}
+
+// Checks new holds or waits, together with the session that the acquire would open.
+std::optional<LimitReached> Locks::exceeded_own_limit(const Step& step, const Asked& asked,
+                                                      Amount amount) const {
+    if (step.rights == nullptr) return std::nullopt;
+    const Session* session = asked.session != 0 ? &sessions_.at(asked.session) : nullptr;
+    IdentityUsage more = session != nullptr ? IdentityUsage{} : session_amount(opening_of(asked));
+    const DurationMs lock_delay = session != nullptr ? session->lock_delay : asked.lock_delay;
+    for (const Wanted& wanted : asked.locks) {
+        more += amount(wanted.name.size() + asked.details.metadata.size(), lock_delay);
+    }
+    return step.exceeded_limit(session != nullptr ? session->owner : step.owner(), more);
+}
+
+// Checks a repeated wait. It needs room only for larger metadata, unless it changes its identity.
+std::optional<LimitReached> Locks::exceeded_own_limit(const Step& step, const Asked& asked,
+                                                      const Waiter& replaced) const {
+    if (replaced.identity != step.owner()) return exceeded_own_limit(step, asked, wait_amount);
+    const std::size_t bytes = asked.details.metadata.size();
+    const std::size_t growth = bytes - std::min(bytes, replaced.details.metadata.size());
+    return step.exceeded_limit(sessions_.at(asked.session).owner,
+                               {.lock_bytes = growth * asked.locks.size()});
 }
 
 // It waits already: the place stays, the latest acquire says how long and what for.
@@ -208,6 +238,9 @@ Outcome Locks::ask_again(Step& step, Revision place, const Asked& asked) {
         const LockHeld outcome = give_up(step, first, place, touched);
         hand_on(step, std::move(touched));
         return outcome;
+    }
+    if (const auto exceeded = exceeded_own_limit(step, asked, *first->second.queue.at(place))) {
+        return *exceeded;
     }
     std::uint64_t position = 0;
     for (const auto part : parts_of(first, place)) {
@@ -227,8 +260,8 @@ Outcome Locks::ask_again(Step& step, Revision place, const Asked& asked) {
         waiter.identity = step.owner();
         waiter.leave_after = asked.leave_after;
         waiter.member = asked.leave_after > 0 ? step.member : MemberNumber{};
-        count_wait(waiter);
-        uncount_wait(*present);
+        step.usage->add(charge_for(waiter));
+        step.usage->remove(charge_for(*present));
         present = std::make_shared<const Waiter>(std::move(waiter));
         step.rows.put(std::move(row), present, replaced);
     }
@@ -252,12 +285,15 @@ void Locks::change_asker(Step& step, const std::string& lock, SessionId session,
 // The session that asks, or one that is opened for it, now that nothing can refuse it any more.
 SessionId Locks::session_of(Step& step, const Asked& asked) {
     if (asked.session != 0) return asked.session;
-    const Outcome opened = sessions_.open(step, {.name = std::string(asked.session_name),
-                                                 .ttl = asked.ttl,
-                                                 .lock_delay = asked.lock_delay,
-                                                 .metadata = "{}",
-                                                 .ends_with_locks = true});
-    return std::get<SessionOpened>(opened).session;
+    return std::get<SessionOpened>(sessions_.open(step, opening_of(asked))).session;
+}
+
+OpenSession Locks::opening_of(const Asked& asked) {
+    return {.name = std::string(asked.session_name),
+            .ttl = asked.ttl,
+            .lock_delay = asked.lock_delay,
+            .metadata = "{}",
+            .ends_with_locks = true};
 }
 
 // The first of them that cannot be had at once; null: there is none.

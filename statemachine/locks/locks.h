@@ -95,8 +95,11 @@ public:
     std::vector<Ptr<Waiter>> waiters() const;
     std::vector<Ptr<Lock>> delayed() const;
     const Claim& claim_of(SessionId session) const { return claims_.of(session); }
+    bool has_waiters() const { return waiting_ != 0; }
+    void add_charges(UsageLedger& usage) const;
     void append_rows(std::vector<Row>& rows) const;
-    void check_invariants() const;
+    // `reserve` is the amount by which operators may have exceeded the limits.
+    void check_invariants(std::size_t reserve) const;
 
 private:
     using Wanted = AcquireLocks::Wanted;
@@ -139,9 +142,18 @@ private:
     Outcome enqueue(Step& step, const Asked& asked, const std::string& blocked);
     Outcome ask_again(Step& step, Revision place, const Asked& asked);
     std::optional<Outcome> no_room_to_wait(const Step& step, const Asked& asked) const;
-    void count_wait(const Waiter& waiter) { ++waits_of_[waiter.identity]; }
-    void uncount_wait(const Waiter& waiter);
+    bool has_room_to_hold(const Step& step, std::size_t more) const;
+    bool has_room_for_claims(const Step& step, std::size_t more) const;
+    using Amount = IdentityUsage (*)(std::uint64_t bytes, DurationMs lock_delay);
+    std::optional<LimitReached> exceeded_own_limit(const Step& step, const Asked& asked,
+                                                   Amount amount) const;
+    std::optional<LimitReached> exceeded_own_limit(const Step& step, const Asked& asked,
+                                                   const Waiter& replaced) const;
+    Charge charge_for(const Waiter& waiter) const {
+        return charge_of(sessions_.at(waiter.session), waiter);
+    }
     SessionId session_of(Step& step, const Asked& asked);
+    static OpenSession opening_of(const Asked& asked);
     bool is_delayed(const Entry& entry) const;
     bool fits(const Entry& entry, LockMode mode, std::uint64_t limit) const;
     std::size_t capacity(std::uint64_t limit) const;
@@ -160,7 +172,7 @@ private:
     void vacate(Step& step, Table::iterator at, SessionId session, const Letting& letting);
     bool is_next(Table::iterator at, Revision place);
     void hand_on_to(Step& step, Table::iterator at, Revision place, Names& touched);
-    void delay(Step& step, Table::iterator at, DurationMs delay);
+    void delay(Step& step, Table::iterator at, DurationMs delay, IdentityId owner = anonymous_id);
     void rest(Step& step, Table::iterator at);
     void store(Step& step, Table::iterator at, Lock lock);
 
@@ -182,7 +194,6 @@ private:
     std::map<Revision, std::set<std::string>> several_;  // Acquires of several that wait.
     std::size_t held_{};
     std::size_t waiting_{};
-    std::map<IdentityId, std::size_t> waits_of_;
     std::set<std::string_view> delayed_;
     std::map<std::string_view, Table::const_iterator> waited_;  // Their queues are not empty.
     std::set<std::pair<Revision, std::string_view>> idle_;      // The oldest release first.

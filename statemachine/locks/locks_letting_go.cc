@@ -158,11 +158,10 @@ void Locks::leave_queues(Step& step, SessionId session, Names& touched) {
 
 void Locks::end_waits(Step& step, const std::function<bool(const Waiter&)>& may_keep_waiting,
                       Names& touched) {
-    if (waiting_ == 0) return;
     std::map<Revision, Table::iterator> ended;  // An acquire of several locks ends once.
-    for (auto at = locks_.begin(); at != locks_.end(); ++at) {
+    for (const auto& [name, at] : waited_) {
         for (const auto& [place, waiter] : at->second.queue) {
-            if (!may_keep_waiting(*waiter)) ended.try_emplace(place, at);
+            if (!may_keep_waiting(*waiter)) ended.try_emplace(place, locks_.find(name));
         }
     }
     for (const auto& [place, at] : ended) give_up(step, at, place, touched);
@@ -193,6 +192,7 @@ void Locks::grant(Step& step, Table::iterator at, Holder holder) {
     }
     claims_.hold(holder.session, at->first, holder.token);
     ++held_;
+    step.usage->add(charge_of(sessions_.at(holder.session), holder));
     activity_.record(step.revision, at->first, holder.session);
     step.events.emplace_back(LockEvent{.lock = at->first,
                                        .change = LockEvent::Change::acquired,
@@ -217,6 +217,8 @@ void Locks::vacate(Step& step, Table::iterator at, SessionId session, const Lett
     if (holder.mode == LockMode::shared && --entry.sharing == 0) entry.limit = 0;
     if (claims_.release(session, at->first)) step.unclaimed.push_back(session);
     --held_;
+    const Session& holding = sessions_.at(session);
+    step.usage->remove(charge_of(holding, holder));
     activity_.record(step.revision, at->first, session);
 
     const bool forced = letting.reason == ReleaseReason::forced;
@@ -230,14 +232,11 @@ void Locks::vacate(Step& step, Table::iterator at, SessionId session, const Lett
                                     .author = std::string(letting.author),
                                     .comment = std::string(letting.comment),
                                     .identity = identity};
-    if (step.level >= signature_level) {
-        const auto living = sessions_.find(session);
-        lock.last_release->session_name = (living ? living : sessions_.find_ending(session))->name;
-    }
+    if (step.level >= signature_level) lock.last_release->session_name = holding.name;
     store(step, at, std::move(lock));
     // Of those who shared it another one may have lapsed before. The later end stands.
     const DurationMs left = delay_left(*entry.record, step.age_clock);
-    if (letting.delay > 0) delay(step, at, std::max(left, letting.delay));
+    if (letting.delay > 0) delay(step, at, std::max(left, letting.delay), holding.owner);
 
     const bool expired = letting.reason == ReleaseReason::session_expired;
     const Kind change = expired ? Kind::expired : forced ? Kind::broken : Kind::released;
@@ -343,7 +342,7 @@ Ptr<Waiter> Locks::dequeue(Step& step, Table::iterator at, Revision place, Names
     if (claims_.leave(waiter->session, at->first)) step.unclaimed.push_back(waiter->session);
     several_.erase(place);
     --waiting_;
-    uncount_wait(*waiter);
+    step.usage->remove(charge_for(*waiter));
     touched.push_back(at->first);
     return waiter;
 }
@@ -354,9 +353,12 @@ void Locks::settle(Step& step, Ptr<Waiter> waiter, const Outcome& outcome) const
 }
 
 // 0: the delay is over.
-void Locks::delay(Step& step, Table::iterator at, DurationMs delay) {
+void Locks::delay(Step& step, Table::iterator at, DurationMs delay, IdentityId owner) {
     Lock lock = at->second.record ? *at->second.record : Lock{.name = at->first};
+    step.usage->remove(charge_of(lock));
     lock.delay = delay;
+    lock.delay_owner = step.level >= tenant_level ? owner : anonymous_id;
+    step.usage->add(charge_of(lock));
     lock.delayed_at = delay > 0 ? step.revision : 0;
     lock.delayed_since = delay > 0 ? step.time : 0;
     lock.delay_ends = delay > 0 && !level_1::applies(step.level) ? step.age_clock + delay : 0;

@@ -35,7 +35,6 @@ bool Locks::finish_load() {
         at->second.queue.insert({waiter->place, waiter});
         waited_.emplace(at->first, at);
         ++waiting_;
-        count_wait(*waiter);
     }
     std::erase_if(several_, [](const auto& one) { return one.second.size() == 1; });
 
@@ -165,6 +164,16 @@ std::vector<Ptr<Lock>> Locks::delayed() const {
     return found;
 }
 
+void Locks::add_charges(UsageLedger& usage) const {
+    for (const auto& [name, entry] : locks_) {
+        if (entry.record) usage.add(charge_of(*entry.record));
+        for (const auto& [key, held] : entry.holders) {
+            usage.add(charge_of(sessions_.at(held.holder->session), *held.holder));
+        }
+        for (const auto& [place, waiter] : entry.queue) usage.add(charge_for(*waiter));
+    }
+}
+
 void Locks::append_rows(std::vector<Row>& rows) const {
     for (const auto& [name, entry] : locks_) {
         if (entry.record) rows.push_back({lock_row(name), entry.record});
@@ -223,7 +232,7 @@ void Locks::check(const std::string& name, const Entry& entry) const {
     if (entry.record) invariant(entry.record->name == name, "a lock stands under its name");
 }
 
-void Locks::check_invariants() const {
+void Locks::check_invariants(std::size_t reserve) const {
     std::size_t held = 0, waiting = 0;
     for (const auto& [name, entry] : locks_) {
         check(name, entry);
@@ -252,8 +261,8 @@ void Locks::check_invariants() const {
         }
     }
     invariant(held == held_ && waiting == waiting_, "held locks and waiters are counted");
-    invariant(waiting_ <= limits_.waiters, "there are no more waiters than allowed");
-    invariant(held_ + waiting_ <= limits_.locks_held + limits_.waiters,
+    invariant(waiting_ <= limits_.waiters + reserve, "there are no more waiters than allowed");
+    invariant(held_ + waiting_ <= limits_.locks_held + limits_.waiters + 2 * reserve,
               "no more locks are held and waited for than allowed");
     invariant(idle_.size() <= limits_.free_locks, "no more free locks are kept than allowed");
 
