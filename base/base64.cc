@@ -66,6 +66,14 @@ std::optional<std::string> decode_cursor(std::string_view cursor) {
     return bytes;
 }
 
+std::string base64url(std::string_view bytes) { return to_base64(bytes, base64url_digits, false); }
+
+std::optional<std::string> decode_base64url(std::string_view text) {
+    auto bytes = from_base64(text, base64url_digits);
+    if (!bytes || base64url(*bytes) != text) return std::nullopt;
+    return bytes;
+}
+
 std::optional<std::string> decode_base64(std::string_view text) {
     const auto end = text.find_last_not_of('=') + 1;
     auto bytes = from_base64(text.substr(0, end), base64_digits);

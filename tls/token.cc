@@ -102,6 +102,32 @@ std::string make_token() {
            hex(numbers[3]);
 }
 
+std::uint64_t make_token_id() {
+    std::uint64_t id = 0;
+    invariant(RAND_bytes(reinterpret_cast<unsigned char*>(&id), sizeof id) == 1,
+              "the system gives random numbers");
+    return id;
+}
+
+// The JWT must be the message and not the key. HMAC replaces a long key with its SHA-256, which the
+// cluster stores, so a backup would reveal the secret.
+std::string derive_token(std::uint64_t id, std::string_view jwt) {
+    constexpr std::size_t secret_bytes = 24;
+    std::string token = std::string(token_prefix) + hex(id) + '_';
+    std::array<unsigned char, 32> mac{};
+    invariant(EVP_Q_mac(nullptr, "HMAC", nullptr, "SHA256", nullptr, token.data(), token.size(),
+                        reinterpret_cast<const unsigned char*>(jwt.data()), jwt.size(), mac.data(),
+                        mac.size(), nullptr) != nullptr,
+              "OpenSSL computes HMAC-SHA-256");
+    for (std::size_t at = 0; at < secret_bytes; ++at) token += hex(mac[at], 2);
+    return token;
+}
+
+std::string digest_jwt(std::string_view jwt) {
+    const auto digest = sha256_of_secret(jwt);
+    return {digest.data(), digest.size()};
+}
+
 std::optional<TokenDigest> digest_token(std::string_view token) {
     constexpr std::size_t secret_at = token_prefix.size() + id_digits + 1;
     if (token.size() < secret_at + secret_digits_min ||

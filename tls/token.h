@@ -28,6 +28,12 @@ bool constant_time_equal(std::string_view one, std::string_view other);
 
 // Generates a token with a secret of 192 random bits.
 std::string make_token();
+std::uint64_t make_token_id();
+// Returns the token with this ID for the bearer of a JWT. Its secret can be computed from the JWT,
+// but not from the JWT's digest.
+std::string derive_token(std::uint64_t id, std::string_view jwt);
+// Returns the SHA-256 of the JWT, as 32 bytes.
+std::string digest_jwt(std::string_view jwt);
 // Returns nothing if the text is not a token.
 std::optional<TokenDigest> digest_token(std::string_view token);
 

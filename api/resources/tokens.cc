@@ -1,6 +1,5 @@
 // These handlers manage access tokens and the invitations of joining members.
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -8,16 +7,18 @@
 #include "api/durations.h"
 #include "api/resources/access_change.h"
 #include "api/resources/resources.h"
+#include "api/resources/token_clock.h"
 #include "api/write/write.h"
 #include "base/duration.h"
 #include "base/exhaustive.h"
 #include "base/hex.h"
-#include "statemachine/clocks.h"
+#include "statemachine/access/token_changes.h"
 
 namespace gavel::api {
 namespace {
 
 constexpr std::chrono::milliseconds invitation_ttl = std::chrono::hours(1);
+constexpr std::chrono::milliseconds default_rotation_grace = std::chrono::minutes(10);
 
 std::optional<statemachine::TokenId> parse_token_id(std::string_view text) {
     return text.size() == 16 ? parse_hex(text) : std::nullopt;
@@ -49,24 +50,27 @@ std::optional<Problem> parse_token_field(const JsonField& field, statemachine::A
     return std::nullopt;
 }
 
-// Only the first response contains the secret, because it is never stored.
-void add_token(const CallPtr& call, statemachine::AddToken change) {
+// Executes a change that creates the token. The response names its owner in the field
+// `owner_field`. Only the first response contains the secret, because it is never stored.
+template <class Change>
+void issue_token(const CallPtr& call, Change change, std::string_view owner_field,
+                 const std::string& owner) {
     const std::string token = tls::make_token();
     const tls::TokenDigest proof = tls::digest_token(token).value();
     change.id = proof.id;
     change.digest = proof.digest_text();
-    call->auth.subject = "token " + hex(proof.id) + " for " + change.identity + change.invites;
-    execute(call, statemachine::ChangeAccess{change},
-            [change, token](const CallPtr& back, const core::Executed& executed) {
+    call->auth.subject = "token " + hex(proof.id) + " for " + owner;
+    execute(call, statemachine::ChangeAccess{std::move(change)},
+            [id = proof.id, token, owner_field, owner](const CallPtr& back,
+                                                       const core::Executed& executed) {
                 const auto* changed = std::get_if<statemachine::AccessChanged>(&executed.outcome);
                 if (changed == nullptr) return respond(back, refusal(*back, executed));
-                const bool is_first = changed->token == change.id;
+                const bool is_first = changed->token == id;
                 if (!is_first) back->auth.subject = "token " + hex(changed->token) + " again";
                 JsonWriter json;
                 json.open('{').text("id", hex(changed->token));
                 if (is_first) json.text("token", token);
-                change.invites.empty() ? json.text("identity", change.identity)
-                                       : json.text("invites", change.invites);
+                json.text(owner_field, owner);
                 auto response =
                     json_response(is_first ? 201 : 200,
                                   json.number("revision", executed.revision).close('}').take());
@@ -75,32 +79,31 @@ void add_token(const CallPtr& call, statemachine::AddToken change) {
             });
 }
 
-struct TokenListing {
-    statemachine::Ptr<statemachine::AccessState> access_state{};
-    statemachine::TimeMs age_clock{};  // It is extrapolated to the current time.
-};
-
-TokenListing read_tokens(const statemachine::Machine& state, statemachine::TimeMs now) {
-    // While a token can expire, the leader proposes a command at least this often.
-    constexpr statemachine::DurationMs elapsed_max = 60'000;
-    const auto elapsed =
-        std::clamp<statemachine::DurationMs>(now - state.globals().time, 0, elapsed_max);
-    return {state.access(), age_clock(state.globals()) + elapsed};
+Result<std::chrono::milliseconds, Problem> parse_rotation_grace(std::string_view body) {
+    if (body.empty()) return default_rotation_grace;
+    const auto fields = parse_json_object(body);
+    if (!fields) return Problem{ProblemCode::malformed_body, "the body " + fields.error().why};
+    for (const JsonField& field : *fields) {
+        if (field.name != "grace")
+            return bad_field(field.name, "unknown field; valid fields: grace");
+    }
+    if (fields->empty()) return default_rotation_grace;
+    return duration_field(fields->front(), {},
+                          std::chrono::milliseconds(statemachine::rotation_grace_ms_max));
 }
 
 void write_token(JsonWriter& json, const statemachine::AccessToken& token,
-                 statemachine::TimeMs age_clock) {
-    static_assert(fields_of<statemachine::AccessToken> == 9);
+                 const TokenClock& clock) {
+    static_assert(fields_of<statemachine::AccessToken> == 11);
     json.open('{').text("id", hex(token.id));
     token.invites.empty() ? json.text("identity", token.identity)
                           : json.text("invites", token.invites);
     json.text("note", token.note).text("created_at", format_time(token.created_at));
-    if (token.expires_at != 0) {
-        const std::chrono::milliseconds left(
-            std::max<std::int64_t>(token.expires_at - age_clock, 0));
-        json.text("expires_in", format_duration(left));
-    }
+    if (token.expires_at != 0) json.text("expires_in", format_duration(clock.time_left(token)));
     if (token.used_at != 0) json.text("used_at", format_time(token.used_at));
+    if (token.origin)
+        json.text("issuer", token.origin->issuer).text("subject", token.origin->subject);
+    if (token.replaces != 0) json.text("replaces", hex(token.replaces));
     json.close('}');
 }
 
@@ -115,7 +118,24 @@ void create_token(const CallPtr& call) {
         if (const auto problem = parse_token_field(field, change)) return respond(call, *problem);
     }
     if (change.identity.empty()) return respond(call, bad_field("identity", "is required"));
-    add_token(call, std::move(change));
+    issue_token(call, change, "identity", change.identity);
+}
+
+void rotate_token(const CallPtr& call) {
+    using statemachine::AccessRefused;
+    const auto grace = parse_rotation_grace(call->request.body);
+    if (!grace) return respond(call, grace.error());
+    const auto access_state = call->services.gateway.access();
+    if (call->services.gateway.level() < statemachine::tenant_level)
+        return respond_to_failure(call, {core::Failure::Kind::needs_level});
+    if (!access_state->is_on())
+        return respond(call, problem_of(AccessRefused{AccessRefused::Reason::off}));
+    // The route needs no right, so this check keeps other callers from writing to the log.
+    const auto token = rotatable_token(*access_state, call->auth.principal.caller);
+    if (token == nullptr)
+        return respond(call, problem_of(AccessRefused{AccessRefused::Reason::not_rotatable}));
+    issue_token(call, statemachine::RotateToken{.grace = grace->count()}, "identity",
+                token->identity);
 }
 
 void invite_member(const CallPtr& call) {
@@ -128,7 +148,8 @@ void invite_member(const CallPtr& call) {
     const std::string& name = fields->front().text;
     if (const auto invalid = check_member_name(name))
         return respond(call, bad_field("name", invalid->why));
-    add_token(call, {.invites = name, .ttl = invitation_ttl.count()});
+    issue_token(call, statemachine::AddToken{.invites = name, .ttl = invitation_ttl.count()},
+                "invites", name);
 }
 
 void list_tokens(const CallPtr& call) {
@@ -139,9 +160,9 @@ void list_tokens(const CallPtr& call) {
     read(
         call,
         [&gateway = call->services.gateway](const statemachine::Machine& state) {
-            return read_tokens(state, gateway.time());
+            return read_token_clock(state, gateway.time());
         },
-        [after, limit = paging->limit](const Call& back, const TokenListing& read) {
+        [after, limit = paging->limit](const Call& back, const TokenClock& read) {
             const auto* identity = back.parameters.find("identity");
             const auto& tokens = read.access_state->tokens;
             JsonWriter json;
@@ -152,7 +173,7 @@ void list_tokens(const CallPtr& call) {
                  ++at) {
                 if (identity != nullptr && at->second->identity != *identity) continue;
                 if (count++ == limit) return end_page(json, back, hex(last));
-                write_token(json, *at->second, read.age_clock);
+                write_token(json, *at->second, read);
                 last = at->first;
             }
             return end_page(json, back, "");

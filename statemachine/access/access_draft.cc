@@ -9,21 +9,32 @@
 namespace gavel::statemachine {
 
 template <class T>
-void AccessDraft::replace(RowKey key, Ptr<T>& entry, Ptr<T> value) {
+void AccessDraft::record_edit(RowKey key, const Ptr<T>& before, const Ptr<T>& after) {
     const auto row = [](const Ptr<T>& stored) {
         return stored != nullptr ? RowValue(stored) : RowValue();
     };
-    edits_.push_back({std::move(key), row(entry), row(value)});
-    entry = std::move(value);
+    edits_.push_back({std::move(key), row(before), row(after)});
+}
+
+template <class Key, class T>
+Ptr<T> AccessDraft::replace(RowKey row, SharedMap<Key, Ptr<T>>& table, const Key& key,
+                            const Ptr<T>& value) {
+    const auto found = table.find(key);
+    Ptr<T> before = found != table.end() ? found->second : nullptr;
+    record_edit(std::move(row), before, value);
+    value != nullptr ? table.set(key, value) : table.erase(key);
+    return before;
 }
 
 void AccessDraft::put(AccessSwitch switched) {
-    replace(switch_row(), state_.switched, std::make_shared<const AccessSwitch>(switched));
+    auto record = std::make_shared<const AccessSwitch>(switched);
+    record_edit(switch_row(), state_.switched, record);
+    state_.switched = std::move(record);
 }
 
 void AccessDraft::put(Policy policy) {
     const auto record = std::make_shared<const Policy>(std::move(policy));
-    replace(policy_row(record->name), state_.policies[record->name], record);
+    replace(policy_row(record->name), state_.policies, record->name, record);
     for (const auto& [name, identity] : state_.identities) {
         if (std::ranges::count(identity->policies, record->name) > 0) rebuild_rights(identity);
     }
@@ -31,63 +42,82 @@ void AccessDraft::put(Policy policy) {
 
 void AccessDraft::put(Identity identity) {
     const auto record = std::make_shared<const Identity>(std::move(identity));
-    Ptr<Identity>& entry = state_.identities[record->name];
-    if (entry != nullptr) {
-        for (const auto& name : entry->certificates) state_.certificates.erase(name);
+    const auto before =
+        replace(identity_row(record->name), state_.identities, record->name, record);
+    if (before != nullptr) {
+        for (const auto& name : before->certificates) state_.certificates.erase(name);
     }
-    replace(identity_row(record->name), entry, record);
-    for (const auto& name : record->certificates) state_.certificates[name] = record->id;
+    for (const auto& name : record->certificates) state_.certificates.set(name, record->id);
     rebuild_rights(record);
 }
 
 void AccessDraft::put(AccessToken token) {
     const auto record = std::make_shared<const AccessToken>(std::move(token));
-    replace(token_row(record->id), state_.tokens[record->id], record);
+    const auto before = replace(token_row(record->id), state_.tokens, record->id, record);
+    if (before != nullptr) unindex(*before);
+    index(*record);
+}
+
+void AccessDraft::put(Issuer issuer) {
+    const auto record = std::make_shared<const Issuer>(std::move(issuer));
+    replace(issuer_row(record->name), state_.issuers, record->name, record);
 }
 
 void AccessDraft::erase_policy(std::string_view name) {
-    const auto at = state_.policies.find(name);
-    replace(policy_row(name), at->second, {});
-    state_.policies.erase(at);
+    replace(policy_row(name), state_.policies, std::string(name), {});
 }
 
 void AccessDraft::erase_identity(std::string_view name) {
-    const auto at = state_.identities.find(name);
-    for (const auto& certificate : at->second->certificates) state_.certificates.erase(certificate);
-    state_.rights.erase(at->second->id);
-    replace(identity_row(name), at->second, {});
-    state_.identities.erase(at);
+    const auto before = replace(identity_row(name), state_.identities, std::string(name), {});
+    for (const auto& certificate : before->certificates) state_.certificates.erase(certificate);
+    state_.rights.erase(before->id);
 }
 
 void AccessDraft::erase_token(TokenId id) {
-    replace(token_row(id), state_.tokens.at(id), {});
-    state_.tokens.erase(id);
+    unindex(*replace(token_row(id), state_.tokens, id, {}));
+}
+
+void AccessDraft::erase_issuer(std::string_view name) {
+    replace(issuer_row(name), state_.issuers, std::string(name), {});
+}
+
+void AccessDraft::index(const AccessToken& token) {
+    state_.tokens_by_identity.set(state_.index_key_of(token));
+    if (token.expires_at != 0) state_.tokens_by_expiry.set({token.expires_at, token.id});
+}
+
+void AccessDraft::unindex(const AccessToken& token) {
+    state_.tokens_by_identity.erase(state_.index_key_of(token));
+    state_.tokens_by_expiry.erase(std::pair(token.expires_at, token.id));
 }
 
 void AccessDraft::rebuild_rights(const Ptr<Identity>& identity) {
     std::vector<Ptr<Policy>> policies;
     policies.reserve(identity->policies.size());
     for (const auto& name : identity->policies) policies.push_back(state_.policies.at(name));
-    state_.rights[identity->id] = std::make_shared<const Rights>(identity, std::move(policies));
+    state_.rights.set(identity->id, std::make_shared<const Rights>(identity, std::move(policies)));
 }
 
 bool AccessDraft::rebuild_indexes() {
-    state_.rights.clear();
-    state_.certificates.clear();
+    state_.rights = {};
+    state_.certificates = {};
+    state_.tokens_by_identity = {};
+    state_.tokens_by_expiry = {};
     for (const auto& [name, identity] : state_.identities) {
         for (const auto& policy : identity->policies) {
             if (!state_.policies.contains(policy)) return false;
         }
         for (const auto& certificate : identity->certificates)
-            state_.certificates[certificate] = identity->id;
+            state_.certificates.set(certificate, identity->id);
         rebuild_rights(identity);
     }
-    const auto has_identity = [this](const auto& entry) {
-        return !entry.second->invites.empty() || state_.identities.contains(entry.second->identity);
-    };
+    for (const auto& [id, token] : state_.tokens) {
+        if (token->invites.empty() && !state_.identities.contains(token->identity)) return false;
+        if (token->origin && !state_.issuers.contains(token->origin->issuer)) return false;
+        index(*token);
+    }
     return state_.rights.size() == state_.identities.size() &&
-           state_.rights.contains(anonymous_id) == state_.is_on() &&
-           std::ranges::all_of(state_.tokens, has_identity);
+           state_.rights.contains(anonymous_id) == state_.is_on();
 }
 
 Ptr<AccessState> AccessDraft::publish(Rows& rows) {
@@ -100,10 +130,8 @@ Ptr<AccessState> AccessDraft::publish(Rows& rows) {
         }
     }
     state_.next_expiry.reset();
-    for (const auto& [id, token] : state_.tokens) {
-        const TimeMs end = token->expires_at;
-        if (end != 0) state_.next_expiry = std::min(state_.next_expiry.value_or(end), end);
-    }
+    if (!state_.tokens_by_expiry.empty())
+        state_.next_expiry = state_.tokens_by_expiry.begin()->first.first;
     return std::make_shared<const AccessState>(std::move(state_));
 }
 

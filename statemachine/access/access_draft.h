@@ -22,12 +22,16 @@ public:
     void put(Policy policy);
     // The identity's policies must exist.
     void put(Identity identity);
+    // The token's identity must exist.
     void put(AccessToken token);
+    void put(Issuer issuer);
     void erase_policy(std::string_view name);
+    // The identity must have no tokens.
     void erase_identity(std::string_view name);
     void erase_token(TokenId id);
+    void erase_issuer(std::string_view name);
 
-    // Rebuilds the rights and the certificate index. Returns false if the rows are inconsistent.
+    // Rebuilds the rights and the other indexes. Returns false if the rows are inconsistent.
     [[nodiscard]] bool rebuild_indexes();
     // Writes the changed rows and returns the new state. The draft must not be used afterwards.
     Ptr<AccessState> publish(Rows& rows);
@@ -39,7 +43,12 @@ private:
         RowValue after{};
     };
     template <class T>
-    void replace(RowKey key, Ptr<T>& entry, Ptr<T> value);
+    void record_edit(RowKey key, const Ptr<T>& before, const Ptr<T>& after);
+    // Sets an entry of a table, or erases it if `value` is null. Returns its previous value.
+    template <class Key, class T>
+    Ptr<T> replace(RowKey row, SharedMap<Key, Ptr<T>>& table, const Key& key, const Ptr<T>& value);
+    void index(const AccessToken& token);
+    void unindex(const AccessToken& token);
     void rebuild_rights(const Ptr<Identity>& identity);
 
     AccessState state_;

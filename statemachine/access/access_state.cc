@@ -1,8 +1,12 @@
 #include "statemachine/access/access_state.h"
 
+#include <iterator>
+#include <limits>
 #include <memory>
 #include <utility>
 #include <vector>
+
+#include "base/hash.h"
 
 namespace gavel::statemachine {
 namespace {
@@ -16,6 +20,17 @@ Ptr<Rights> built_in_rights(std::string_view name, IdentityId id, bool is_operat
     return std::make_shared<const Rights>(
         std::make_shared<const Identity>(Identity{.name = std::string(name), .id = id}),
         std::move(policies));
+}
+
+constexpr std::uint64_t index_field_max = std::numeric_limits<std::uint64_t>::max();
+
+std::vector<Ptr<AccessToken>> tokens_between(const AccessState& state, const TokenIndexKey& first,
+                                             const TokenIndexKey& last) {
+    std::vector<Ptr<AccessToken>> tokens;
+    const auto end = state.tokens_by_identity.upper_bound(last);
+    for (auto at = state.tokens_by_identity.lower_bound(first); at != end; ++at)
+        tokens.push_back(state.tokens.at(at->first.token));
+    return tokens;
 }
 
 }  // namespace
@@ -65,6 +80,38 @@ Ptr<AccessToken> AccessState::token(TokenId id) const {
     return found == tokens.end() ? nullptr : found->second;
 }
 
+TokenIndexKey AccessState::index_key_of(const AccessToken& of) const {
+    return {.identity = of.invites.empty() ? identities.at(of.identity)->id : invited_id,
+            .jwt = of.origin ? hash64(of.origin->jwt_digest) : 0,
+            .token = of.id};
+}
+
+std::vector<Ptr<AccessToken>> AccessState::tokens_of(IdentityId id) const {
+    return tokens_between(*this, {id, 0, 0}, {id, index_field_max, index_field_max});
+}
+
+std::vector<Ptr<AccessToken>> AccessState::tokens_of(IdentityId id,
+                                                     const SignInOrigin& origin) const {
+    const std::uint64_t jwt = hash64(origin.jwt_digest);
+    auto found = tokens_between(*this, {id, jwt, 0}, {id, jwt, index_field_max});
+    std::erase_if(found, [&](const auto& each) { return each->origin != origin; });
+    return found;
+}
+
+std::uint64_t AccessState::token_count(IdentityId id) const {
+    return static_cast<std::uint64_t>(std::distance(
+        tokens_by_identity.lower_bound(TokenIndexKey{id, 0, 0}),
+        tokens_by_identity.upper_bound(TokenIndexKey{id, index_field_max, index_field_max})));
+}
+
+bool AccessState::has_credentials(IdentityId id) const {
+    if (id == anonymous_id || id == socket_id) return true;
+    const auto first = tokens_by_identity.lower_bound(TokenIndexKey{id, 0, 0});
+    if (first != tokens_by_identity.end() && first->first.identity == id) return true;
+    const auto found = rights.find(id);
+    return found != rights.end() && !found->second->identity().certificates.empty();
+}
+
 bool admits(const AccessToken& invitation, std::string_view name, std::uint64_t incarnation) {
     return incarnation != 0 && name == invitation.invites &&
            (invitation.incarnation == 0 || invitation.incarnation == incarnation);
@@ -76,9 +123,11 @@ const Ptr<AccessState>& disabled_access_state() {
 }
 
 const Ptr<AccessState>& closed_access_state() {
-    static const auto state = std::make_shared<const AccessState>(AccessState{
-        .switched = std::make_shared<const AccessSwitch>(AccessSwitch{1, 1}),
-        .rights = {{anonymous_id, built_in_rights(anonymous_name, anonymous_id, false)}}});
+    static const auto state = [] {
+        AccessState closed{.switched = std::make_shared<const AccessSwitch>(AccessSwitch{1, 1})};
+        closed.rights.set(anonymous_id, built_in_rights(anonymous_name, anonymous_id, false));
+        return std::make_shared<const AccessState>(std::move(closed));
+    }();
     return state;
 }
 

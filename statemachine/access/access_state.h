@@ -1,12 +1,16 @@
 #pragma once
 
-#include <map>
+#include <compare>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <variant>
+#include <vector>
 
 #include "statemachine/access/records.h"
 #include "statemachine/access/rights.h"
+#include "statemachine/access/shared_map.h"
 
 namespace gavel::statemachine {
 
@@ -15,22 +19,33 @@ inline constexpr std::string_view socket_name = "socket";
 inline constexpr std::string_view operators_policy = "operators";
 inline constexpr std::string_view everything_policy = "everything";
 
+// Orders tokens by their identity, and then by the JWT that they were issued for.
+struct TokenIndexKey {
+    IdentityId identity{};  // An invitation has invited_id.
+    std::uint64_t jwt{};    // This is a hash of SignInOrigin::jwt_digest, or 0 without an origin.
+    TokenId token{};
+    auto operator<=>(const TokenIndexKey&) const = default;
+};
+
 // Holds the identities, policies and tokens as of one revision. AccessRegistry publishes it as an
 // immutable value, so any thread may use it to authorise requests. A change creates a new
-// AccessState, which shares the Rights objects of all identities that the change does not affect.
+// AccessState, which shares all that the change does not affect, including Rights objects. That
+// keeps sign-ins cheap, which change the state many times a second in a large cluster.
 struct AccessState {
     template <class T>
-    using ByName = std::map<std::string, Ptr<T>, std::less<>>;
+    using ByName = SharedMap<std::string, Ptr<T>>;
 
     Ptr<AccessSwitch> switched{};  // This is null while access control is disabled.
     ByName<Policy> policies{};
     ByName<Identity> identities{};
-    std::map<TokenId, Ptr<AccessToken>> tokens{};
+    SharedMap<TokenId, Ptr<AccessToken>> tokens{};
     ByName<Issuer> issuers{};
 
     // These indexes are derived from the rows above.
-    std::map<IdentityId, Ptr<Rights>> rights{};
-    std::map<std::string, IdentityId, std::less<>> certificates{};
+    SharedMap<IdentityId, Ptr<Rights>> rights{};
+    SharedMap<std::string, IdentityId> certificates{};
+    SharedMap<TokenIndexKey, std::monostate> tokens_by_identity{};
+    SharedMap<std::pair<TimeMs, TokenId>, std::monostate> tokens_by_expiry{};
     std::optional<TimeMs> next_expiry{};
 
     bool is_on() const { return switched != nullptr; }
@@ -43,6 +58,10 @@ struct AccessState {
     Ptr<Rights> rights_of(IdentityId id) const;
     Ptr<Rights> rights_of_name(std::string_view name) const;
     Ptr<AccessToken> token(TokenId id) const;
+    // The token's identity must exist.
+    TokenIndexKey index_key_of(const AccessToken& of) const;
+    std::vector<Ptr<AccessToken>> tokens_of(IdentityId id) const;
+    std::vector<Ptr<AccessToken>> tokens_of(IdentityId id, const SignInOrigin& origin) const;
     std::uint64_t token_count(IdentityId id) const;
     // Returns whether a caller can still authenticate as the identity without signing in again.
     bool has_credentials(IdentityId id) const;

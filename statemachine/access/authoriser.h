@@ -17,7 +17,7 @@ namespace gavel::statemachine {
 // Only the identity that opened a session may use it. An anonymous session may be used by every
 // identity that has the permission for the operation. Ending a session counts as an operation on
 // everything that it holds. An owner needs no permission to keep alive, release or end what it
-// already has.
+// already has. Releasing a Consul lock is the exception, because it also writes the key's value.
 class Authoriser {
 public:
     Authoriser(const AccessState& access, const Sessions& sessions, const Locks& locks,

@@ -7,28 +7,46 @@
 
 #include "base/invariant.h"
 #include "statemachine/access/access_draft.h"
+#include "statemachine/access/token_changes.h"
 #include "statemachine/keys/keys.h"
 
 namespace gavel::statemachine {
 namespace {
 
-// Describes the credentials that operators have, apart from the Unix socket.
+// Describes the credentials that operators have, apart from the Unix socket. Sign-in tokens do not
+// count, because they depend on a platform outside the cluster.
 enum class OperatorCredentials : std::uint8_t { none, expiring, permanent };
 
 OperatorCredentials operator_credentials(const AccessState& state) {
-    std::set<std::string_view> operators;
+    OperatorCredentials credentials = OperatorCredentials::none;
     for (const auto& [id, rights] : state.rights) {
         if (!rights->is_operator()) continue;
         if (!rights->identity().certificates.empty()) return OperatorCredentials::permanent;
-        operators.insert(rights->identity().name);
-    }
-    OperatorCredentials credentials = OperatorCredentials::none;
-    for (const auto& [id, token] : state.tokens) {
-        if (!operators.contains(token->identity)) continue;
-        if (token->expires_at == 0) return OperatorCredentials::permanent;
-        credentials = OperatorCredentials::expiring;
+        for (const auto& token : state.tokens_of(id)) {
+            if (token->origin) continue;
+            if (token->expires_at == 0) return OperatorCredentials::permanent;
+            credentials = OperatorCredentials::expiring;
+        }
     }
     return credentials;
+}
+
+// A cluster may rely on its Unix sockets alone only if its operators never had credentials.
+bool loses_last_operator(const AccessState& before, const AccessState& after) {
+    const OperatorCredentials credentials = operator_credentials(after);
+    return credentials == OperatorCredentials::expiring ||
+           (credentials == OperatorCredentials::none &&
+            operator_credentials(before) != OperatorCredentials::none);
+}
+
+// Returns whether the change only replaces the keys or the TTL, or adds rules.
+bool keeps_issued_tokens(const Issuer& before, const Issuer& after) {
+    auto kept = before.rules.begin();
+    for (const ClaimRule& rule : after.rules) {
+        if (kept != before.rules.end() && *kept == rule) ++kept;
+    }
+    return kept == before.rules.end() && before.issuer == after.issuer &&
+           before.audience == after.audience;
 }
 
 template <class T>
@@ -125,46 +143,44 @@ struct AccessChangeVisitor {
         if (!holds(precondition, current)) return PreconditionFailed{current};
         if (change.name == anonymous_name) return AccessRefused{Reason::built_in, change.name};
         if (current == 0) return AccessRefused{Reason::no_such_identity, change.name};
-        std::vector<TokenId> own_tokens;
-        for (const auto& [id, token] : draft->tokens) {
-            if (token->identity == change.name) own_tokens.push_back(id);
-        }
-        for (const TokenId id : own_tokens) draft.erase_token(id);
+        for (const auto& token : draft->tokens_of(draft->identities.at(change.name)->id))
+            draft.erase_token(token->id);
         draft.erase_identity(change.name);
         return AccessChanged{};
     }
 
-    Outcome operator()(const AddToken& change) const {
-        if (change.identity == anonymous_name || change.identity == socket_name) {
-            return AccessRefused{Reason::built_in, change.identity};
-        }
-        if (change.invites.empty() && !draft->identities.contains(change.identity)) {
-            return AccessRefused{Reason::no_such_identity, change.identity};
-        }
-        if (draft->tokens.contains(change.id)) return AccessRefused{Reason::token_taken};
-        // Invitations have their own limit, because identities other than operators may create
-        // them.
-        const bool invites = !change.invites.empty();
-        const auto same_kind = std::ranges::count_if(draft->tokens, [invites](const auto& entry) {
-            return entry.second->invites.empty() != invites;
-        });
-        if (static_cast<std::size_t>(same_kind) >= (invites ? limits.invitations : limits.tokens)) {
-            return LimitReached{invites ? LimitReached::What::invitations
-                                        : LimitReached::What::tokens};
-        }
-        draft.put(AccessToken{.id = change.id,
-                              .digest = change.digest,
-                              .identity = change.identity,
-                              .invites = change.invites,
-                              .note = change.note,
-                              .created_at = step.time,
-                              .expires_at = change.ttl == 0 ? 0 : step.age_clock + change.ttl});
-        return AccessChanged{.created = true, .token = change.id};
+    Outcome operator()(const AddToken& add) const { return add_token(draft, step, limits, add); }
+    Outcome operator()(const SignIn& change) const { return sign_in(draft, step, limits, change); }
+    Outcome operator()(const RotateToken& change) const {
+        return rotate_token(draft, step, change);
     }
 
     Outcome operator()(const RemoveToken& change) const {
         if (!draft->tokens.contains(change.id)) return AccessRefused{Reason::no_such_token};
         draft.erase_token(change.id);
+        return AccessChanged{};
+    }
+
+    Outcome operator()(const SetIssuer& change) const {
+        Issuer issuer = change.issuer;
+        const Revision current = revision_in(draft->issuers, issuer.name);
+        if (!holds(precondition, current)) return PreconditionFailed{current};
+        if (current == 0 && draft->issuers.size() >= limits.issuers) {
+            return LimitReached{LimitReached::What::issuers};
+        }
+        if (current != 0 && !keeps_issued_tokens(*draft->issuers.at(issuer.name), issuer))
+            revoke_tokens_of_issuer(draft, issuer.name);
+        issuer.revision = step.revision;
+        draft.put(std::move(issuer));
+        return AccessChanged{.created = current == 0};
+    }
+
+    Outcome operator()(const RemoveIssuer& change) const {
+        const Revision current = revision_in(draft->issuers, change.name);
+        if (!holds(precondition, current)) return PreconditionFailed{current};
+        if (current == 0) return AccessRefused{Reason::no_such_issuer, change.name};
+        revoke_tokens_of_issuer(draft, change.name);
+        draft.erase_issuer(change.name);
         return AccessChanged{};
     }
 };
@@ -185,12 +201,10 @@ Outcome AccessRegistry::change(Step& step, const ChangeAccess& command) {
     if (anonymous->is_operator()) {
         return AccessRefused{Reason::built_in, std::string(anonymous_name)};
     }
-    // A cluster may rely on its Unix sockets alone only if its operators never had credentials.
-    const OperatorCredentials credentials = operator_credentials(*draft);
-    if (credentials == OperatorCredentials::expiring ||
-        (credentials == OperatorCredentials::none &&
-         operator_credentials(*state_) != OperatorCredentials::none)) {
-        return AccessRefused{Reason::last_operator};
+    // A sign-in cannot affect operators, and is too frequent for these passes over all identities.
+    if (!std::holds_alternative<SignIn>(command.change)) {
+        if (loses_last_operator(*state_, *draft)) return AccessRefused{Reason::last_operator};
+        revoke_sign_ins_of_new_operators(draft, *state_);
     }
     if (!draft->is_narrowed() && !anonymous->has_everything()) {
         draft.put(AccessSwitch{draft->switched->enabled, step.revision});
@@ -202,9 +216,13 @@ Outcome AccessRegistry::change(Step& step, const ChangeAccess& command) {
 bool AccessRegistry::expire(Step& step) {
     if (!state_->next_expiry || *state_->next_expiry > step.age_clock) return false;
     AccessDraft draft(*state_);
-    for (const auto& [id, token] : state_->tokens) {
-        if (token->expires_at != 0 && token->expires_at <= step.age_clock) draft.erase_token(id);
+    std::set<TokenId> expired;
+    for (const auto& entry : state_->tokens_by_expiry) {
+        const auto [expires_at, id] = entry.first;
+        if (expires_at > step.age_clock) break;
+        expired.insert(id);
     }
+    for (const TokenId id : expired) draft.erase_token(id);
     state_ = draft.publish(step.rows);
     return true;
 }
@@ -233,10 +251,10 @@ void AccessRegistry::redeem_invitation(Step& step, TokenId invitation, std::uint
 
 void AccessRegistry::remove_spent_invitations(Step& step, const std::vector<Member>& members) {
     std::vector<TokenId> spent;
-    for (const auto& [id, token] : state_->tokens) {
+    for (const auto& token : state_->tokens_of(invited_id)) {
         if (token->incarnation == 0) continue;
         const bool is_member = std::ranges::count(members, token->invites, &Member::name) > 0;
-        if (!is_member) spent.push_back(id);
+        if (!is_member) spent.push_back(token->id);
     }
     if (spent.empty()) return;
     AccessDraft draft(*state_);
@@ -257,12 +275,15 @@ void AccessRegistry::append_rows(std::vector<Row>& rows) const {
     for (const auto& [name, policy] : state_->policies) rows.push_back({policy_row(name), policy});
     for (const auto& [name, row] : state_->identities) rows.push_back({identity_row(name), row});
     for (const auto& [id, token] : state_->tokens) rows.push_back({token_row(id), token});
+    for (const auto& [name, row] : state_->issuers) rows.push_back({issuer_row(name), row});
 }
 
 void AccessRegistry::check_invariants() const {
     if (!state_->is_on()) return;
     AccessDraft rebuilt(*state_);
-    invariant(rebuilt.rebuild_indexes() && rebuilt->certificates == state_->certificates,
+    invariant(rebuilt.rebuild_indexes() && rebuilt->certificates == state_->certificates &&
+                  rebuilt->tokens_by_identity == state_->tokens_by_identity &&
+                  rebuilt->tokens_by_expiry == state_->tokens_by_expiry,
               "identities, policies and tokens fit together");
     invariant(operator_credentials(*state_) != OperatorCredentials::expiring,
               "the last operator does not expire");

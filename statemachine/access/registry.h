@@ -28,10 +28,10 @@ public:
     void remove_spent_invitations(Step& step, const std::vector<Member>& members);
 
     void load(Ptr<AccessSwitch> row) { loaded_.switched = std::move(row); }
-    void load(const Ptr<Policy>& row) { loaded_.policies[row->name] = row; }
-    void load(const Ptr<Identity>& row) { loaded_.identities[row->name] = row; }
-    void load(const Ptr<AccessToken>& row) { loaded_.tokens[row->id] = row; }
-    void load(const Ptr<Issuer>& row) { loaded_.issuers[row->name] = row; }
+    void load(const Ptr<Policy>& row) { loaded_.policies.set(row->name, row); }
+    void load(const Ptr<Identity>& row) { loaded_.identities.set(row->name, row); }
+    void load(const Ptr<AccessToken>& row) { loaded_.tokens.set(row->id, row); }
+    void load(const Ptr<Issuer>& row) { loaded_.issuers.set(row->name, row); }
     // Returns false if no sequence of commands can have produced the loaded rows.
     [[nodiscard]] bool finish_load();
     void append_rows(std::vector<Row>& rows) const;

@@ -105,6 +105,11 @@ struct PermissionVisitor {
 
     void operator()(const ChangeMembers&) const { require({.kind = Kind::joining}); }
     void operator()(const ChangeAccess& command) const {
+        // The JWT or the rotated token is the caller's authority for these two.
+        if (std::holds_alternative<SignIn>(command.change) ||
+            std::holds_alternative<RotateToken>(command.change)) {
+            return;
+        }
         const auto* token = std::get_if<AddToken>(&command.change);
         const bool invites = token != nullptr && !token->invites.empty();
         require(invites ? PermissionView{Kind::name, Realm::members, verb::write}

@@ -1,7 +1,11 @@
 #include "statemachine/access/rights.h"
 
 #include <algorithm>
+#include <array>
+#include <memory>
 #include <utility>
+
+#include "base/exhaustive.h"
 
 namespace gavel::statemachine {
 namespace {
@@ -60,6 +64,36 @@ Denied denial_for(const PermissionView& permission) {
             .is_prefix = permission.kind != Permission::Kind::name};
 }
 
+Ptr<Policy> expand_templates(Ptr<Policy> policy, const std::string& identity) {
+    if (std::ranges::none_of(policy->rules, &Rule::is_template)) return policy;
+    Policy expanded = *policy;
+    for (Rule& rule : expanded.rules) {
+        if (!std::exchange(rule.is_template, false)) continue;
+        for (auto at = rule.name.find(identity_placeholder); at != std::string::npos;
+             at = rule.name.find(identity_placeholder, at + identity.size())) {
+            rule.name.replace(at, identity_placeholder.size(), identity);
+        }
+    }
+    return std::make_shared<const Policy>(std::move(expanded));
+}
+
+Allowance effective_allowance(const Allowance& own, const std::vector<Ptr<Policy>>& policies) {
+    constexpr std::array limits{&Allowance::sessions,     &Allowance::idempotency_keys,
+                                &Allowance::waits,        &Allowance::streams,
+                                &Allowance::rate,         &Allowance::locks,
+                                &Allowance::lock_bytes,   &Allowance::lock_delays,
+                                &Allowance::clients,      &Allowance::tokens,
+                                &Allowance::registrations};
+    static_assert(fields_of<Allowance> == limits.size());
+    Allowance effective = own;
+    for (const auto limit : limits) {
+        if (own.*limit != 0) continue;
+        for (const auto& policy : policies)
+            effective.*limit = std::max(effective.*limit, policy->allowance.*limit);
+    }
+    return effective;
+}
+
 }  // namespace
 
 Verbs verbs_of(Realm realm) {
@@ -78,7 +112,10 @@ Verbs verbs_of(Realm realm) {
 Rights::Rights(Ptr<Identity> identity, std::vector<Ptr<Policy>> policies)
     : identity_(std::move(identity)),
       policies_(std::move(policies)),
-      is_operator_(std::ranges::any_of(policies_, &Policy::is_operator)) {}
+      is_operator_(std::ranges::any_of(policies_, &Policy::is_operator)),
+      allowance_(effective_allowance(identity_->allowance, policies_)) {
+    for (auto& policy : policies_) policy = expand_templates(std::move(policy), identity_->name);
+}
 
 template <class Predicate>
 std::optional<Rights::Grant> Rights::find(Predicate matches) const {

@@ -50,6 +50,9 @@ struct PermissionView {
 // Returns the verbs that a rule of this realm may have.
 Verbs verbs_of(Realm realm);
 
+// In the name of a rule with Rule::is_template, this stands for the identity's name.
+inline constexpr std::string_view identity_placeholder = "${identity}";
+
 // Holds what one identity may do. It is immutable, so any thread may use it. A change of the
 // identity or its policies creates a new object.
 class Rights {
@@ -91,7 +94,7 @@ private:
     std::optional<Grant> find(Predicate matches) const;
 
     Ptr<Identity> identity_;
-    std::vector<Ptr<Policy>> policies_;
+    std::vector<Ptr<Policy>> policies_;  // Their templates are expanded.
     bool is_operator_;
     Allowance allowance_;
 };
