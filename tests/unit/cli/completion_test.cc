@@ -68,6 +68,8 @@ TEST(Completion, KnowsWhatTheClusterHasNamesFor) {
     EXPECT_EQ(completed_at({"member", "replace", "n1,n"}).prefix, "n1,");
     EXPECT_EQ(completed_at({"member", "replace", "n1,n"}).partial, "n");
     EXPECT_EQ(completed_at({"put", "a", "--file", ""}).kind, Kind::file);
+    EXPECT_EQ(completed_at({"issuer", "rm", ""}).kind, Kind::issuers);
+    EXPECT_EQ(completed_at({"--jwt-file", "a", "get", ""}).target.tls.jwt, "a");
 }
 
 TEST(Completion, KnowsWhereThereIsNothingToSay) {

@@ -21,8 +21,9 @@ using test::FakeServer;
 using test::run;
 
 // Everything that any of the answers may have; each command looks for what is its own.
-FakeServer cluster_for_formats() {
-    const std::string body = R"({"id":"s1","name":"n1","key":"a","value":"x","revision":7,
+// With `suffix`, that is added to each text that a client could have stored.
+FakeServer cluster_for_formats(const std::string& suffix = {}) {
+    const std::string plain = R"({"id":"s1","name":"n1","key":"a","value":"x","revision":7,
         "version":1,"session":"s1","token":7,"expires_in":"9s","released":true,"held":true,
         "holders":[{"session":"s1","token":7}],"queue":[],"member_id":1,"role":"leader",
         "succeeded":true,"results":[{"put":{"key":"a","version":1}}],
@@ -31,11 +32,14 @@ FakeServer cluster_for_formats() {
         "schemas":[{"prefix":"a/"},{"prefix":"b/"}],"keys_checked":1,"complete":true,
         "conflicts":[{"key":"a","violations":[{"pointer":"","reason":"x"}]}],
         "policies":[{"name":"a"}],"identities":[{"name":"a"}],"tokens":[{"id":"a"}],
+        "issuers":[{"name":"a"}],"usage":{"locks":1},
         "identity":"a","allowed":true,"erased":1,
         "quotas":[{"prefix":""},{"prefix":"a/"}],"prefix":"a/",
         "locks":[{"name":"a","holders":[]}],"sessions":[{"id":"s1"}],"pending":[],
         "changes":[{"kind":"put","revision":7}],"from":{"value":"x"},"to":{"value":"y"},
         "members":[{"member_id":1,"name":"n1","role":"voter"}],"ttl":"9s"})";
+    const std::string body = std::regex_replace(
+        plain, std::regex(R"re((:"(a|a/|b|x|y|n1|s1|safe))")re"), "$1" + suffix + '"');
     return FakeServer([body](const FakeRequest& request) {
         if (request.method == "DELETE" && request.target.starts_with("/v1/sessions")) {
             return FakeReply{.status = 204};
@@ -48,8 +52,12 @@ FakeServer cluster_for_formats() {
 // What a command needs beside its required arguments.
 const std::map<std::string, std::vector<std::string>>& needs() {
     static const std::map<std::string, std::vector<std::string>> all{
-        {"locks release", {"--token", "7"}}, {"policy set", {"--operator"}},   {"put", {"x"}},
-        {"quota set", {"--keys", "1"}},      {"top", {"--interval", "100ms"}},
+        {"locks release", {"--token", "7"}},
+        {"policy set", {"--operator"}},
+        {"put", {"x"}},
+        {"quota set", {"--keys", "1"}},
+        {"top", {"--interval", "100ms"}},
+        {"issuer set", {"--audience", "a"}},
     };
     return all;
 }
@@ -59,10 +67,10 @@ const std::map<std::string, std::vector<std::string>>& needs() {
 // print.
 const std::vector<std::string>& others() {
     static const std::vector<std::string> all{
-        "lock",          "watch",       "playground",      "completion",  "edit",
-        "backup",        "cert ca",     "cert member",     "cert client", "cert show",
-        "login",         "restart",     "wait cluster",    "wait key",    "wait lock",
-        "import consul", "import etcd", "import zookeeper"};
+        "lock",          "watch",       "playground",       "completion",  "edit",
+        "backup",        "cert ca",     "cert member",      "cert client", "cert show",
+        "login",         "restart",     "wait cluster",     "wait key",    "wait lock",
+        "import consul", "import etcd", "import zookeeper", "token rotate"};
     return all;
 }
 
@@ -134,7 +142,7 @@ TEST(Formats, AreBareValuesForScripts) {
         const auto value = run(line, {server.endpoint()});
 
         EXPECT_NE(value.out, "");
-        for (const char* document : {"schema get", "policy get", "identity get"}) {
+        for (const char* document : {"schema get", "policy get", "identity get", "issuer get"}) {
             if (command.path == document) return;  // The document is the value.
         }
         EXPECT_THAT(value.out, testing::Not(testing::HasSubstr("  "))) << "no columns";
@@ -183,6 +191,41 @@ TEST(Formats, HaveTheSameColumnsWithColoursAndNoColoursForPrograms) {
                         testing::Not(testing::HasSubstr("\x1b")));
         }
     });
+}
+
+void expect_no_controls_on_a_terminal(const FakeServer& server, const char* format) {
+    std::size_t escaped = 0;
+    each_command(describe_gavel(), [&](const CommandNode& command) {
+        auto line = line_for(command);
+        line.insert(line.begin(), {"-o", format});
+        if (command.path == "top") line.emplace_back("--once");
+        const auto ran = run(line, {server.endpoint()}, true);
+        // These colours are gavel's own.
+        const std::string shown =
+            std::regex_replace(ran.out + ran.err, std::regex("\x1b\\[(0|1|32|33|1;31)m"), "");
+        EXPECT_EQ(shown.find_first_of("\x1b\a\r\x7f\xC2"), std::string::npos)
+            << command.path << " -o " << format << ": " << testing::PrintToString(shown);
+        if (shown.find("[8m") != std::string::npos) ++escaped;
+    });
+    EXPECT_GT(escaped, 15U) << format;
+}
+
+constexpr const char* controls_in_json = R"(\u001b[8m\u001b]0;title\u0007\u009b2J\r\u007f)";
+
+TEST(Formats, SendNoStoredControlToATerminal) {
+    const auto server = cluster_for_formats(controls_in_json);
+    for (const char* format : {"table", "json", "value"})
+        expect_no_controls_on_a_terminal(server, format);
+}
+
+TEST(Formats, SendNoControlInAnErrorToATerminal) {
+    const FakeServer server([](const FakeRequest&) {
+        const std::string text = '"' + std::string(controls_in_json) + '"';
+        return FakeReply{.status = 400,
+                         .body = R"({"code":)" + text + R"(,"detail":)" + text +
+                                 R"(,"request_id":)" + text + '}'};
+    });
+    expect_no_controls_on_a_terminal(server, "table");
 }
 
 TEST(Formats, MarkTheBeginningOfAnErrorWhereMessagesGoToATerminal) {
