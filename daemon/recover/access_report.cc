@@ -12,10 +12,19 @@
 namespace gavel::daemon {
 namespace {
 
-template <class T>
-std::string document_of(const T& record) {
+std::string document_of(const statemachine::Policy& policy) {
     api::JsonWriter writer;
-    api::write_document(writer, record);
+    api::write_document(writer, policy);
+    return writer.take();
+}
+
+// The API's document adds the identity's use, which only a running member knows.
+std::string document_of(const statemachine::Identity& identity) {
+    api::JsonWriter writer;
+    writer.open('{').text("name", identity.name).texts("policies", identity.policies);
+    writer.texts("certificates", identity.certificates);
+    api::write_allowance(writer.key("limits"), identity.allowance);
+    writer.number("revision", identity.revision).close('}');
     return writer.take();
 }
 
