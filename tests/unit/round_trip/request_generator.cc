@@ -454,6 +454,8 @@ void RequestGenerator::change_access(const Machine& state) {
         return '[' + joined(std::vector<std::string>(around(1, most), element)) + ']';
     };
     api::Request& request = drawn_.request;
+    const bool knows_issuers = state.globals().level >= statemachine::tenant_level;
+    if (state.access()->is_on() && knows_issuers && prng_.chance(30)) return set_issuer();
     switch (state.access()->is_on() ? prng_.below(4) : 4) {
         case 0: {
             const std::string rule =
@@ -492,6 +494,30 @@ void RequestGenerator::change_access(const Machine& state) {
         default:
             request = {.method = Method::post, .target = "/v1/access/enable"};
     }
+    drawn_.is_at_socket = true;
+}
+
+void RequestGenerator::set_issuer() {
+    const auto some_text = [this] { return text_of(text(statemachine::issuer_text_bytes_max)); };
+    const std::string pattern = some_text();
+    std::vector<std::string> claims;
+    for (auto count = around(1, statemachine::claims_per_rule_max); count > 0; --count)
+        claims.push_back(field("c" + std::to_string(count), pattern));
+    const std::string rule =
+        '{' + field("claims", '{' + joined(claims) + '}') + R"(,"identity":"a"})";
+    const std::vector rules(around(1, statemachine::rules_per_issuer_max), rule);
+    const std::string key =
+        R"({"kty":"OKP","crv":"Ed25519","x":")" + std::string(42, 'B') + R"(A"})";
+    const auto ttl = duration(milliseconds(1'000), milliseconds(statemachine::sign_in_ttl_ms_max));
+    const std::string name(around(1, statemachine::access_name_bytes_max), 'j');
+    drawn_.request = {.method = Method::put,
+                      .target = "/v1/access/issuers/" + name,
+                      .body = '{' +
+                              joined({field("issuer", some_text()), field("audience", some_text()),
+                                      field("keys", R"({"keys":[)" + key + "]}"),
+                                      field("rules", '[' + joined(rules) + ']'),
+                                      field("token_ttl", text_of(ttl))}) +
+                              '}'};
     drawn_.is_at_socket = true;
 }
 

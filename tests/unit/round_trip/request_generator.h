@@ -55,6 +55,7 @@ private:
     void set_quota();
     void change_members(const statemachine::Machine& state);
     void change_access(const statemachine::Machine& state);
+    void set_issuer();
     void consul_request(const statemachine::Machine& state);
     std::string condition(const statemachine::Machine& state);
     std::string operation(const std::string& key);
