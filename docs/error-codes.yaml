@@ -11,8 +11,8 @@ bad-parameter: >-
 unknown-parameter: >-
   The route does not accept this query parameter. Check its spelling in the HTTP reference.
 bad-name: >-
-  The name is invalid. A key or lock name has 1 to 400 bytes of UTF-8, no control characters, and no segment
-  that is empty, `.` or `..`.
+  The name is invalid. A name is UTF-8 with no control characters, and no segment that is empty, `.` or `..`. A
+  lock name has 1 to 400 bytes. A key name has up to 2,048 bytes, or 400 until the upgrade is finalised.
 bad-header: >-
   A condition, `Gavel-Lock`, `Idempotency-Key`, `Content-Type`, `Gavel-Author`, `Gavel-Reason` or
   `Last-Event-ID` is invalid. Correct the header that `detail` names.
@@ -29,6 +29,9 @@ tls-required: >-
 unauthenticated: >-
   The access token is wrong, revoked or expired, or the certificate was removed from its identity. Use a valid
   credential.
+invalid-jwt: >-
+  The JWT of a sign-in is malformed, expired, not signed by a key of a known issuer, meant for another audience,
+  or matches no rule. Get a fresh JWT, or ask an administrator to check the issuer.
 forbidden: >-
   The caller, named in `identity`, is not allowed to do this; `reason` and `missing` say why. Ask an
   administrator for the permission.
@@ -56,6 +59,8 @@ identity-not-found: >-
   The identity does not exist. Check its name, or create it first.
 token-not-found: >-
   The access token or join token does not exist. List the ids with `GET /v1/access/tokens`.
+issuer-not-found: >-
+  The issuer does not exist. List the issuers with `GET /v1/access/issuers`.
 method-not-allowed: >-
   The route does not support this method. Use one from the `Allow` header.
 request-timeout: >-
@@ -131,8 +136,8 @@ unsupported-encoding: >-
 expectation-failed: >-
   The `Expect` header is not `100-continue`. Remove it.
 host-not-allowed: >-
-  A loopback listener or the Unix socket received an unknown `Host`. Use an IP address, `localhost` or a
-  configured name.
+  The request has an unknown `Host`. Loopback listeners and the Unix socket always check it, and other
+  listeners do with `--hosts`. Use an IP address, `localhost` or a configured name.
 idempotency-key-reused: >-
   The `Idempotency-Key` was already used with a different method, target, body, `Content-Type`, `Gavel-Lock`
   or condition. Use a new key for each write.
@@ -172,7 +177,8 @@ not-ready: >-
   The member cannot serve requests yet, or has not loaded the access control state. Use another member, or
   retry later.
 rights-changed: >-
-  The caller's permissions changed during a long poll. Send the request again.
+  The caller's permissions changed during a long poll, or the issuer changed during a sign-in. Send the
+  request again.
 audit-failed: >-
   The member cannot write a required audit record, so the request was not executed. Use another member, and
   fix this member's audit log.

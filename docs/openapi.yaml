@@ -27,7 +27,7 @@ tags:
   - name: members
     description: Cluster membership, leadership and upgrades.
   - name: access
-    description: Identities, access tokens and policies.
+    description: Identities, access tokens, policies and issuers of JWTs.
   - name: operations
     description: Status, health checks, metrics, backups and this document.
 
@@ -538,7 +538,7 @@ paths:
         - $ref: '#/components/parameters/MinRevision'
         - $ref: '#/components/parameters/Limit'
         - $ref: '#/components/parameters/CursorInQuery'
-        - $ref: '#/components/parameters/Prefix'
+        - $ref: '#/components/parameters/KeyPrefix'
         - name: keys_only
           in: query
           description: Omit the values.
@@ -757,7 +757,7 @@ paths:
                 type: object
                 required: [key, revision]
                 properties:
-                  key: {$ref: '#/components/schemas/Name'}
+                  key: {$ref: '#/components/schemas/KeyName'}
                   revision: {$ref: '#/components/schemas/Revision'}
                   deleted: {description: The number of keys that a recursive delete removed., type: integer}
         '400': {$ref: '#/components/responses/Problem'}
@@ -783,7 +783,7 @@ paths:
           in: query
           description: The key.
           required: true
-          schema: {$ref: '#/components/schemas/Name'}
+          schema: {$ref: '#/components/schemas/KeyName'}
         - name: keys_only
           in: query
           description: Omit the values from the list.
@@ -837,7 +837,7 @@ paths:
           in: query
           description: The key whose history is erased.
           required: true
-          schema: {$ref: '#/components/schemas/Name'}
+          schema: {$ref: '#/components/schemas/KeyName'}
         - $ref: '#/components/parameters/IdempotencyKey'
       responses:
         '200':
@@ -915,6 +915,8 @@ paths:
         If all conditions in `if` hold, the operations in `then` are executed; otherwise those in `else`. The
         branch is applied completely, or not at all if an error is returned. Operations run in order, and a
         get sees earlier writes of its branch. The limit is 128 conditions and operations in total.
+        A transaction without puts and deletes is a linearizable read: it has no revision of its own, and is
+        evaluated again if it is repeated with the same Idempotency-Key.
       parameters:
         - $ref: '#/components/parameters/Values'
         - $ref: '#/components/parameters/GavelLock'
@@ -1382,7 +1384,7 @@ paths:
         - name: key
           in: query
           description: A single key.
-          schema: {type: array, items: {$ref: '#/components/schemas/Name'}}
+          schema: {type: array, items: {$ref: '#/components/schemas/KeyName'}}
           explode: true
         - name: locks
           in: query
@@ -2020,8 +2022,10 @@ paths:
           schema: {$ref: '#/components/schemas/Verb'}
         - name: name
           in: query
-          description: A key or lock name. An empty name, or one with a trailing slash, means all names under it.
-          schema: {type: string, maxLength: 400}
+          description: >-
+            A key name, or a lock name of up to 400 bytes. An empty name, or one with a trailing slash, means all
+            names under it.
+          schema: {type: string, maxLength: 2048}
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
       responses:
@@ -2473,6 +2477,232 @@ paths:
         '504': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
 
+  /v1/access/rotate:
+    post:
+      tags: [access]
+      operationId: rotateToken
+      x-needs: 'Nothing.'
+      summary: Replace the access token that the request presents.
+      description: >-
+        The successor has the same identity, note and expiry time. The presented token expires after the grace
+        period. Rotating it again during that period replaces the successor. Join tokens and tokens from a
+        sign-in cannot be rotated.
+      parameters:
+        - $ref: '#/components/parameters/IdempotencyKey'
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/Rotation'}
+            example: {grace: 10m}
+      responses:
+        '201':
+          description: Created. Only this response contains the secret.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Cache-Control: {$ref: '#/components/headers/CacheControl'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/TokenMade'}
+        '200':
+          description: The response to a retry with the same Idempotency-Key. It omits the secret.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Cache-Control: {$ref: '#/components/headers/CacheControl'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/TokenMade'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/access/sign-in:
+    post:
+      tags: [access]
+      operationId: signIn
+      x-needs: 'Nothing.'
+      summary: Exchange a JWT for a short-lived access token.
+      description: >-
+        The Authorization header is ignored. The request is safe to repeat: the same JWT gets the same access token
+        while more than half of that token's lifetime is left. A JWT that is not accepted gets 401 `invalid-jwt`.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/SignIn'}
+            example: {jwt: HEADER.CLAIMS.SIGNATURE}
+      responses:
+        '200':
+          description: The access token.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Cache-Control: {$ref: '#/components/headers/CacheControl'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/SignedIn'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/access/issuers:
+    get:
+      tags: [access]
+      operationId: listIssuers
+      x-needs: Administrator rights.
+      summary: List the issuers of JWTs, by name.
+      parameters:
+        - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/MinRevision'
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/CursorInQuery'
+      responses:
+        '200':
+          description: One page.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Link: {$ref: '#/components/headers/Link'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/IssuerList'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/access/issuers/{name}:
+    parameters:
+      - $ref: '#/components/parameters/AccessNameInPath'
+    get:
+      tags: [access]
+      operationId: getIssuer
+      x-needs: Administrator rights.
+      summary: Read an issuer.
+      parameters:
+        - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/MinRevision'
+      responses:
+        '200':
+          description: The issuer.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            ETag: {$ref: '#/components/headers/ETag'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Issuer'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+    put:
+      tags: [access]
+      operationId: setIssuer
+      x-needs: Administrator rights.
+      summary: Create or replace an issuer.
+      description: >-
+        Replacing the keys or adding rules keeps the issued access tokens. Removing or changing a rule, `issuer`
+        or `audience` revokes them.
+      parameters:
+        - $ref: '#/components/parameters/Now'
+        - $ref: '#/components/parameters/IdempotencyKey'
+        - $ref: '#/components/parameters/IfMatch'
+        - $ref: '#/components/parameters/IfNoneMatch'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/IssuerToSet'}
+            example:
+              issuer: https://ci.example
+              audience: gavel
+              keys: {keys: [{kty: OKP, crv: Ed25519, x: 11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo}]}
+              rules: [{claims: {sub: 'repo:web:*'}, identity: web}]
+      responses:
+        '200':
+          description: Replaced.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/AccessChanged'}
+        '201':
+          description: Created.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/AccessChanged'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '412': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+    delete:
+      tags: [access]
+      operationId: removeIssuer
+      x-needs: Administrator rights.
+      summary: Delete an issuer and revoke the access tokens that were issued for its JWTs.
+      parameters:
+        - $ref: '#/components/parameters/Now'
+        - $ref: '#/components/parameters/IdempotencyKey'
+        - $ref: '#/components/parameters/IfMatch'
+        - $ref: '#/components/parameters/IfNoneMatch'
+      responses:
+        '200':
+          description: Removed.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/AccessChanged'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '412': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
   /v1/status:
     get:
       tags: [operations]
@@ -2737,7 +2967,7 @@ components:
       name: name
       in: path
       required: true
-      description: The name of the policy or identity.
+      description: The name of the policy, identity or issuer.
       schema: {$ref: '#/components/schemas/AccessName'}
     Now:
       name: now
@@ -2763,7 +2993,7 @@ components:
       in: path
       required: true
       description: The name. It is the rest of the path, including slashes.
-      schema: {$ref: '#/components/schemas/Name'}
+      schema: {$ref: '#/components/schemas/KeyName'}
     RulePrefixInPath:
       name: prefix
       in: path
@@ -2797,6 +3027,11 @@ components:
       in: query
       description: List only names with this prefix.
       schema: {type: string, maxLength: 400, default: ''}
+    KeyPrefix:
+      name: prefix
+      in: query
+      description: List only keys with this prefix.
+      schema: {type: string, maxLength: 2048, default: ''}
     Verbose:
       name: verbose
       in: query
@@ -2918,7 +3153,7 @@ components:
       name: key
       in: query
       description: A single key.
-      schema: {type: array, items: {$ref: '#/components/schemas/Name'}}
+      schema: {type: array, items: {$ref: '#/components/schemas/KeyName'}}
       explode: true
     WatchedLocks:
       name: locks
@@ -3080,10 +3315,18 @@ components:
     Name:
       type: string
       description: >-
-        1 to 400 bytes of UTF-8 without control characters, in segments separated by '/'. No segment may be
-        empty, '.' or '..', except in keys created through Consul's API.
+        A lock name has 1 to 400 bytes of UTF-8 without control characters, in segments separated by '/'. No
+        segment may be empty, '.' or '..'.
       minLength: 1
       maxLength: 400
+    KeyName:
+      type: string
+      description: >-
+        A key name has 1 to 2048 bytes of UTF-8 without control characters, in segments separated by '/'. No
+        segment may be empty, '.' or '..', except in keys created through Consul's API. Below format level 8, a
+        write of a name of more than 400 bytes gets 400.
+      minLength: 1
+      maxLength: 2048
     Metadata:
       type: object
       additionalProperties: true
@@ -3331,14 +3574,14 @@ components:
       type: object
       required: [key, revision, version]
       properties:
-        key: {$ref: '#/components/schemas/Name'}
+        key: {$ref: '#/components/schemas/KeyName'}
         revision: {$ref: '#/components/schemas/Revision'}
         version: {type: integer}
     Item:
       type: object
       required: [key, content_type, create_revision, revision, version, author, reason, modified_at]
       properties:
-        key: {$ref: '#/components/schemas/Name'}
+        key: {$ref: '#/components/schemas/KeyName'}
         value: {description: 'JSON values are embedded as JSON, other UTF-8 is a string, and binary data is base64.'}
         encoding: {type: string, const: base64}
         content_type: {type: string}
@@ -3366,7 +3609,7 @@ components:
       type: object
       required: [key, revision, oldest_revision, changes]
       properties:
-        key: {$ref: '#/components/schemas/Name'}
+        key: {$ref: '#/components/schemas/KeyName'}
         revision: {$ref: '#/components/schemas/Revision'}
         oldest_revision:
           description: The oldest revision at which the key's state is known.
@@ -3391,7 +3634,7 @@ components:
       type: object
       required: [key, from_revision, to_revision, same, from, to]
       properties:
-        key: {$ref: '#/components/schemas/Name'}
+        key: {$ref: '#/components/schemas/KeyName'}
         from_revision: {$ref: '#/components/schemas/Revision'}
         to_revision: {$ref: '#/components/schemas/Revision'}
         same: {description: Whether the bytes and the content type are identical.,  type: boolean}
@@ -3421,7 +3664,7 @@ components:
           additionalProperties: false
           required: [key, to_revision]
           properties:
-            key: {$ref: '#/components/schemas/Name'}
+            key: {$ref: '#/components/schemas/KeyName'}
             to_revision: {$ref: '#/components/schemas/Revision'}
             if_as_at: {$ref: '#/components/schemas/IfAsAt'}
             reason: {$ref: '#/components/schemas/ChangeReason'}
@@ -3429,7 +3672,7 @@ components:
           additionalProperties: false
           required: [prefix, to_revision]
           properties:
-            prefix: {type: string, maxLength: 400}
+            prefix: {type: string, maxLength: 2048}
             to_revision: {$ref: '#/components/schemas/Revision'}
             if_as_at: {$ref: '#/components/schemas/IfAsAt'}
             reason: {$ref: '#/components/schemas/ChangeReason'}
@@ -3452,7 +3695,7 @@ components:
             type: object
             required: [key, kind]
             properties:
-              key: {$ref: '#/components/schemas/Name'}
+              key: {$ref: '#/components/schemas/KeyName'}
               kind: {type: string, enum: [put, delete]}
     Transaction:
       type: object
@@ -3482,7 +3725,7 @@ components:
       required: [key]
       minProperties: 2
       properties:
-        key: {$ref: '#/components/schemas/Name'}
+        key: {$ref: '#/components/schemas/KeyName'}
         exists: {type: boolean}
         revision: {description: 0 means that the key does not exist., allOf: [{$ref: '#/components/schemas/Revision'}]}
         version: {description: 0 means that the key does not exist., allOf: [{$ref: '#/components/schemas/Revision'}]}
@@ -3492,7 +3735,7 @@ components:
       additionalProperties: false
       required: [key, value]
       properties:
-        key: {$ref: '#/components/schemas/Name'}
+        key: {$ref: '#/components/schemas/KeyName'}
         exists: {type: boolean}
         revision: {description: 0 means that the key does not exist., allOf: [{$ref: '#/components/schemas/Revision'}]}
         version: {description: 0 means that the key does not exist., allOf: [{$ref: '#/components/schemas/Revision'}]}
@@ -3527,7 +3770,7 @@ components:
           additionalProperties: false
           required: [key, value]
           properties:
-            key: {$ref: '#/components/schemas/Name'}
+            key: {$ref: '#/components/schemas/KeyName'}
             value:
               description: >-
                 Encoded as in lists. JSON is stored exactly as written, a string is stored as text, and a
@@ -3551,7 +3794,7 @@ components:
           additionalProperties: false
           required: [key]
           properties:
-            key: {$ref: '#/components/schemas/Name'}
+            key: {$ref: '#/components/schemas/KeyName'}
             recursive: {description: Also delete all keys under this key., type: boolean, default: false}
     GetOperation:
       type: object
@@ -3563,7 +3806,7 @@ components:
           additionalProperties: false
           required: [key]
           properties:
-            key: {$ref: '#/components/schemas/Name'}
+            key: {$ref: '#/components/schemas/KeyName'}
     Transacted:
       type: object
       required: [succeeded, revision, results]
@@ -3581,14 +3824,14 @@ components:
                 type: object
                 required: [key, revision, version]
                 properties:
-                  key: {$ref: '#/components/schemas/Name'}
+                  key: {$ref: '#/components/schemas/KeyName'}
                   revision: {$ref: '#/components/schemas/Revision'}
                   version: {type: integer}
               delete:
                 type: object
                 required: [key, deleted]
                 properties:
-                  key: {$ref: '#/components/schemas/Name'}
+                  key: {$ref: '#/components/schemas/KeyName'}
                   deleted: {description: The number of deleted keys., type: integer}
               get:
                 description: >-
@@ -3597,7 +3840,7 @@ components:
                 type: object
                 required: [key, exists]
                 properties:
-                  key: {$ref: '#/components/schemas/Name'}
+                  key: {$ref: '#/components/schemas/KeyName'}
                   exists: {type: boolean}
                   value: {description: 'JSON values are embedded as JSON, other UTF-8 is a string, and binary data is base64.'}
                   encoding: {type: string, const: base64}
@@ -3615,7 +3858,7 @@ components:
       description: A prefix of a valid name. No segment before a slash may be empty, `.` or `..`.
       type: string
       minLength: 1
-      maxLength: 400
+      maxLength: 2048
     RuleSet:
       type: object
       required: [prefix, revision]
@@ -3642,7 +3885,7 @@ components:
         type: object
         required: [key, violations]
         properties:
-          key: {$ref: '#/components/schemas/Name'}
+          key: {$ref: '#/components/schemas/KeyName'}
           violations: {$ref: '#/components/schemas/Violations'}
     SchemaChecked:
       type: object
@@ -3731,7 +3974,7 @@ components:
         reason: {type: string}
         identity: {$ref: '#/components/schemas/ByIdentity'}
         snapshot: {$ref: '#/components/schemas/OfSnapshot'}
-        key: {$ref: '#/components/schemas/Name'}
+        key: {$ref: '#/components/schemas/KeyName'}
         value: {description: 'JSON values are embedded as JSON, other UTF-8 is a string, and binary data is base64.'}
         encoding: {type: string, const: base64}
         content_type: {type: string}
@@ -3749,7 +3992,7 @@ components:
         reason: {type: string}
         identity: {$ref: '#/components/schemas/ByIdentity'}
         snapshot: {description: The key was deleted while the snapshot was being sent., allOf: [{$ref: '#/components/schemas/OfSnapshot'}]}
-        key: {$ref: '#/components/schemas/Name'}
+        key: {$ref: '#/components/schemas/KeyName'}
     LockEvent:
       description: A lock gained or lost a holder, or its lock-delay was cancelled.
       type: object
@@ -3836,7 +4079,7 @@ components:
         author: {description: 'The author, if the client gave one.', type: string}
         reason: {type: string}
         identity: {$ref: '#/components/schemas/ByIdentity'}
-        key: {$ref: '#/components/schemas/Name'}
+        key: {$ref: '#/components/schemas/KeyName'}
         content_type: {type: string}
         version: {type: integer, minimum: 1}
         session: {description: The session that owns an ephemeral key., allOf: [{$ref: '#/components/schemas/SessionId'}]}
@@ -4233,7 +4476,7 @@ components:
     ByIdentity: {description: The authenticated identity that made the change. Omitted for anonymous clients and for the cluster itself., type: string}
     Verb: {type: string, enum: [read, write, acquire, break, quota, schema, history, backup]}
     Rule:
-      description: '`app/` covers all names under it, `app` covers only that name, and the empty name covers everything.'
+      description: '`app/` covers all names under it, `app` covers only that name, and the empty name covers everything. From format level 8 on, `${identity}` stands for the name of the caller''s identity.'
       oneOf:
         - $ref: '#/components/schemas/RuleOfConfig'
         - $ref: '#/components/schemas/RuleOfLocks'
@@ -4243,7 +4486,7 @@ components:
       additionalProperties: false
       required: [config, allow]
       properties:
-        config: {description: 'A key or prefix. The verbs are read, write, history, quota and schema, and backup for the empty name.', type: string, maxLength: 400}
+        config: {description: 'A key or prefix. The verbs are read, write, history, quota and schema, and backup for the empty name.', type: string, maxLength: 2048}
         allow: {type: array, minItems: 1, maxItems: 16, items: {$ref: '#/components/schemas/Verb'}}
     RuleOfLocks:
       type: object
@@ -4265,6 +4508,7 @@ components:
         name: {description: Must match the name in the path., type: string}
         operator: {description: 'Grants administrator rights, which allow everything.', type: boolean}
         rules: {type: array, maxItems: 64, items: {$ref: '#/components/schemas/Rule'}}
+        limits: {description: 'The default limits of the policy''s identities, from format level 8 on.', allOf: [{$ref: '#/components/schemas/IdentityLimits'}]}
         revision: {description: Ignored. Use If-Match for a conditional update.}
     Policy:
       type: object
@@ -4273,6 +4517,7 @@ components:
         name: {$ref: '#/components/schemas/AccessName'}
         operator: {type: boolean}
         rules: {type: array, items: {$ref: '#/components/schemas/Rule'}}
+        limits: {$ref: '#/components/schemas/IdentityLimits'}
         revision: {$ref: '#/components/schemas/Revision'}
     PolicyList:
       type: object
@@ -4282,7 +4527,7 @@ components:
         policies: {type: array, items: {$ref: '#/components/schemas/Policy'}}
         next_cursor: {$ref: '#/components/schemas/Cursor'}
     IdentityLimits:
-      description: Omitted fields set no limit for the identity.
+      description: 'An omitted field sets no limit. `locks`, `lock_bytes`, `lock_delays`, `clients`, `tokens` and `registrations` need format level 8.'
       type: object
       additionalProperties: false
       properties:
@@ -4291,6 +4536,30 @@ components:
         idempotency_keys: {type: integer, minimum: 1, maximum: 1000000000}
         waits: {description: The maximum number of entries in lock queues., type: integer, minimum: 1, maximum: 1000000000}
         streams: {description: The maximum number of watches and long polls on each member., type: integer, minimum: 1, maximum: 1000000000}
+        locks: {description: The maximum number of held locks and entries in lock queues together., type: integer, minimum: 1, maximum: 1000000000}
+        lock_bytes: {description: 'The maximum size of the names and metadata of sessions, locks, waits and lock-delays.', type: integer, minimum: 1, maximum: 1000000000}
+        lock_delays: {description: 'The maximum number of running lock-delays, plus locks and waits of sessions that have a lock-delay.', type: integer, minimum: 1, maximum: 1000000000}
+        clients: {description: The maximum number of client ids of sequenced idempotency keys., type: integer, minimum: 1, maximum: 1000000000}
+        tokens: {description: The maximum number of access tokens., type: integer, minimum: 1, maximum: 1000000000}
+        registrations: {description: The maximum number of Consul services and checks on each member., type: integer, minimum: 1, maximum: 1000000000}
+    EffectiveLimits:
+      description: "The limits in effect: the identity's own, or else the highest that one of its policies sets."
+      allOf: [{$ref: '#/components/schemas/IdentityLimits'}]
+    IdentityUsage:
+      description: The current use of each limited resource. `streams` and `registrations` count only the member that responds.
+      type: object
+      required: [sessions, idempotency_keys, waits, streams, locks, lock_bytes, lock_delays, clients, tokens, registrations]
+      properties:
+        sessions: {type: integer}
+        idempotency_keys: {type: integer}
+        waits: {type: integer}
+        streams: {type: integer}
+        locks: {type: integer}
+        lock_bytes: {type: integer}
+        lock_delays: {type: integer}
+        clients: {type: integer}
+        tokens: {type: integer}
+        registrations: {type: integer}
     IdentityToSet:
       type: object
       additionalProperties: false
@@ -4299,6 +4568,8 @@ components:
         policies: {type: array, maxItems: 16, items: {$ref: '#/components/schemas/AccessName'}}
         certificates: {type: array, maxItems: 16, items: {type: string, maxLength: 256, pattern: '^(uri|dns|cn):.+$'}}
         limits: {$ref: '#/components/schemas/IdentityLimits'}
+        effective_limits: {description: Ignored.}
+        usage: {description: Ignored.}
         revision: {description: Ignored. Use If-Match for a conditional update.}
     Identity:
       type: object
@@ -4308,6 +4579,8 @@ components:
         policies: {type: array, items: {$ref: '#/components/schemas/AccessName'}}
         certificates: {type: array, items: {type: string}}
         limits: {$ref: '#/components/schemas/IdentityLimits'}
+        effective_limits: {$ref: '#/components/schemas/EffectiveLimits'}
+        usage: {$ref: '#/components/schemas/IdentityUsage'}
         revision: {$ref: '#/components/schemas/Revision'}
     IdentityList:
       type: object
@@ -4353,6 +4626,80 @@ components:
         created_at: {type: string, format: date-time}
         expires_in: {$ref: '#/components/schemas/Duration'}
         used_at: {description: 'The time of the last use, which may have been up to five minutes later.', type: string, format: date-time}
+        issuer: {description: 'For a token from a sign-in, the name of the issuer.', type: string}
+        subject: {description: 'For a token from a sign-in, the `sub` claim of the JWT.', type: string}
+        replaces: {description: The token that this one was rotated from., allOf: [{$ref: '#/components/schemas/TokenId'}]}
+    Rotation:
+      type: object
+      additionalProperties: false
+      properties:
+        grace:
+          description: How long the presented token stays valid, from 0s to 24h. The default is 10m.
+          allOf: [{$ref: '#/components/schemas/Duration'}]
+    SignIn:
+      type: object
+      additionalProperties: false
+      required: [jwt]
+      properties:
+        jwt: {description: A signed JWT of at most 16 KiB., type: string}
+    SignedIn:
+      type: object
+      required: [token, id, identity, expires_in, revision]
+      properties:
+        token: {description: 'The secret to send in `Authorization: Bearer`.', type: string}
+        id: {$ref: '#/components/schemas/TokenId'}
+        identity: {$ref: '#/components/schemas/AccessName'}
+        expires_in: {$ref: '#/components/schemas/Duration'}
+        revision: {$ref: '#/components/schemas/Revision'}
+    KeySet:
+      description: A JWK Set (RFC 7517) of public keys. Keys for encryption are dropped, and private or symmetric keys are rejected.
+      type: object
+      required: [keys]
+      properties:
+        keys: {type: array, minItems: 1, items: {type: object, additionalProperties: true}}
+    ClaimRule:
+      description: A rule needs a claim pattern, or a claim in its identity.
+      type: object
+      additionalProperties: false
+      required: [identity]
+      properties:
+        claims:
+          description: Up to 8 patterns by the name or the JSON Pointer of a claim. In a pattern, `*` matches any text.
+          type: object
+          additionalProperties: {type: string}
+        identity: {description: 'The name of an identity, in which `${CLAIM}` stands for the value of that claim.', type: string}
+    IssuerToSet:
+      type: object
+      additionalProperties: false
+      required: [issuer, audience, keys]
+      properties:
+        name: {description: Must match the name in the path., type: string}
+        issuer: {description: The value of the `iss` claim., type: string, minLength: 1, maxLength: 512}
+        audience: {description: A value that the `aud` claim must contain., type: string, minLength: 1, maxLength: 512}
+        keys: {$ref: '#/components/schemas/KeySet'}
+        rules: {description: The first rule that matches decides., type: array, maxItems: 64, items: {$ref: '#/components/schemas/ClaimRule'}}
+        token_ttl:
+          description: The lifetime of the issued access tokens, from 1s to 24h. The default is 15m.
+          allOf: [{$ref: '#/components/schemas/Duration'}]
+        revision: {description: Ignored. Use If-Match for a conditional update.}
+    Issuer:
+      type: object
+      required: [name, issuer, audience, keys, rules, token_ttl, revision]
+      properties:
+        name: {$ref: '#/components/schemas/AccessName'}
+        issuer: {type: string}
+        audience: {type: string}
+        keys: {$ref: '#/components/schemas/KeySet'}
+        rules: {type: array, items: {$ref: '#/components/schemas/ClaimRule'}}
+        token_ttl: {$ref: '#/components/schemas/Duration'}
+        revision: {$ref: '#/components/schemas/Revision'}
+    IssuerList:
+      type: object
+      required: [revision, issuers]
+      properties:
+        revision: {$ref: '#/components/schemas/Revision'}
+        issuers: {type: array, items: {$ref: '#/components/schemas/Issuer'}}
+        next_cursor: {$ref: '#/components/schemas/Cursor'}
     TokenList:
       type: object
       required: [revision, tokens]
@@ -4361,15 +4708,18 @@ components:
         tokens: {type: array, items: {$ref: '#/components/schemas/AccessToken'}}
         next_cursor: {$ref: '#/components/schemas/Cursor'}
     Access:
+      description: '`effective_limits` and `usage` are omitted without access control, and for an anonymous caller without permissions.'
       type: object
       required: [enabled, narrowed, identity, proof, operator, policies]
       properties:
         enabled: {type: boolean}
         narrowed: {description: 'Whether anonymous access is restricted. If it is, an unknown access token gets 401.', type: boolean}
         identity: {type: string}
-        proof: {description: 'The caller''s credential: `token ID`, `certificate NAME`, `socket` or `none`.', type: string}
+        proof: {description: 'The caller''s credential: `token ID`, `token ID (issuer NAME, subject SUBJECT)`, `certificate NAME`, `socket` or `none`.', type: string}
         operator: {type: boolean}
         policies: {type: array, items: {$ref: '#/components/schemas/AccessName'}}
+        effective_limits: {$ref: '#/components/schemas/EffectiveLimits'}
+        usage: {$ref: '#/components/schemas/IdentityUsage'}
     AccessEnabled:
       type: object
       required: [enabled, changed, revision]
@@ -4381,9 +4731,9 @@ components:
       type: object
       required: [name, revision, sessions_ended]
       properties:
-        name: {description: 'The name of the policy or identity, or the id of the token.', type: string}
+        name: {description: 'The name of the policy, identity or issuer, or the id of the token.', type: string}
         revision: {$ref: '#/components/schemas/Revision'}
-        sessions_ended: {description: The number of sessions that `now` closed., type: integer}
+        sessions_ended: {description: 'The number of sessions that `now` closed, and of those without a TTL whose identity lost its last credential.', type: integer}
     Verdict:
       type: object
       required: [identity, allowed, revision]
@@ -4398,7 +4748,7 @@ components:
       type: object
       required: [key, erased, revision]
       properties:
-        key: {$ref: '#/components/schemas/Name'}
+        key: {$ref: '#/components/schemas/KeyName'}
         erased: {description: The number of erased values., type: integer}
         revision: {$ref: '#/components/schemas/Revision'}
     Problem:

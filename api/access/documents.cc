@@ -96,7 +96,7 @@ Result<statemachine::Rule, Problem> parse_rule(const JsonField& element) {
     if (const auto invalid = check_rule_name(rule.realm, target.text))
         return bad_field(target.name, invalid->why);
     rule.name = target.text;
-    rule.is_template = rule.name.find("${identity}") != std::string::npos;
+    rule.is_template = rule.name.find(statemachine::identity_placeholder) != std::string::npos;
     const auto verb_names = parse_elements(allowed, 16);
     if (!verb_names) return verb_names.error();
     for (const JsonField& verb_name : *verb_names) {

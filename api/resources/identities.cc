@@ -1,14 +1,13 @@
 // These handlers manage identities and policies.
 
-#include <optional>
 #include <utility>
 #include <vector>
 
 #include "api/access/documents.h"
 #include "api/access/mistaken_names.h"
 #include "api/access/permission_names.h"
-#include "api/etag.h"
 #include "api/resources/access_change.h"
+#include "api/resources/access_documents.h"
 #include "api/resources/resources.h"
 
 namespace gavel::api {
@@ -16,26 +15,6 @@ namespace {
 
 using statemachine::AccessRefused;
 using statemachine::Machine;
-
-bool validate_access_name(const CallPtr& call) {
-    const auto invalid = check_access_name(call->name);
-    if (invalid) respond(call, {ProblemCode::bad_name, invalid->why});
-    return !invalid;
-}
-
-// Returns nothing if it has responded with an error.
-std::optional<Page> page_of_documents(const CallPtr& call) {
-    const auto paging = page(*call);
-    if (paging && (paging->after.empty() || !check_access_name(paging->after))) return *paging;
-    respond(call, paging ? foreign_cursor() : paging.error());
-    return std::nullopt;
-}
-
-Response tagged_document_response(JsonWriter& json, statemachine::Revision revision) {
-    auto response = json_response(200, json.take());
-    response.add("ETag", etag(revision));
-    return response;
-}
 
 struct IdentityPage {
     std::vector<IdentityAccount> accounts{};
@@ -56,42 +35,16 @@ std::vector<IdentityAccount> accounts_on_page(const Machine& state, const Page& 
 }  // namespace
 
 void list_policies(const CallPtr& call) {
-    const auto paging = page_of_documents(call);
-    if (!paging) return;
-    read(
-        call, [](const Machine& state) { return state.access(); },
-        [paging = *paging](const Call& back, const auto& access_state) {
-            const auto& all = access_state->policies;
-            JsonWriter json;
-            json.open('{').number("revision", back.revision).key("policies").open('[');
-            auto at = all.upper_bound(paging.after);
-            for (std::size_t count = 0;
-                 at != all.end() && count < paging.limit && json.size() < page_bytes_max;
-                 ++at, ++count) {
-                write_document(json, *at->second);
-            }
-            return end_page(json, back, at == all.end() ? "" : std::prev(at)->first);
-        });
+    list_access_documents(call, &statemachine::AccessState::policies, "policies");
 }
 
 void get_policy(const CallPtr& call) {
-    if (!validate_access_name(call)) return;
-    read(
-        call, [](const Machine& state) { return state.access(); },
-        [](const Call& back, const auto& access_state) {
-            const auto found = access_state->policies.find(back.name);
-            if (found == access_state->policies.end())
-                return problem_response(
-                    back,
-                    problem_of(AccessRefused{AccessRefused::Reason::no_such_policy, back.name}));
-            JsonWriter json;
-            write_document(json, *found->second);
-            return tagged_document_response(json, found->second->revision);
-        });
+    get_access_document(call, &statemachine::AccessState::policies,
+                        AccessRefused::Reason::no_such_policy);
 }
 
 void set_policy(const CallPtr& call) {
-    if (!validate_access_name(call)) return;
+    if (!require_access_name(call)) return;
     auto policy = parse_policy(call->name, call->request.body);
     if (!policy) return respond(call, policy.error());
     if (const auto problem = reject_mistaken_names(*policy, *call->services.gateway.access()))
@@ -100,11 +53,11 @@ void set_policy(const CallPtr& call) {
 }
 
 void remove_policy(const CallPtr& call) {
-    if (validate_access_name(call)) change_access(call, statemachine::RemovePolicy{call->name});
+    if (require_access_name(call)) change_access(call, statemachine::RemovePolicy{call->name});
 }
 
 void list_identities(const CallPtr& call) {
-    const auto paging = page_of_documents(call);
+    const auto paging = require_access_page(call);
     if (!paging) return;
     read(
         call,
@@ -126,7 +79,7 @@ void list_identities(const CallPtr& call) {
 }
 
 void get_identity(const CallPtr& call) {
-    if (!validate_access_name(call)) return;
+    if (!require_access_name(call)) return;
     read(
         call,
         [name = call->name](const Machine& state) {
@@ -142,12 +95,12 @@ void get_identity(const CallPtr& call) {
                     problem_of(AccessRefused{AccessRefused::Reason::no_such_identity, back.name}));
             JsonWriter json;
             write_document(json, back.services, account);
-            return tagged_document_response(json, account.rights->identity().revision);
+            return access_document_response(json, account.rights->identity().revision);
         });
 }
 
 void set_identity(const CallPtr& call) {
-    if (!validate_access_name(call)) return;
+    if (!require_access_name(call)) return;
     auto identity = parse_identity(call->name, call->request.body);
     if (!identity) return respond(call, identity.error());
     if (const auto problem = reject_mistaken_names(*identity, *call->services.gateway.access()))
@@ -156,7 +109,7 @@ void set_identity(const CallPtr& call) {
 }
 
 void remove_identity(const CallPtr& call) {
-    if (validate_access_name(call)) change_access(call, statemachine::RemoveIdentity{call->name});
+    if (require_access_name(call)) change_access(call, statemachine::RemoveIdentity{call->name});
 }
 
 }  // namespace gavel::api

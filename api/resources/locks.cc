@@ -154,7 +154,7 @@ void write_delay(JsonWriter& json, const statemachine::Lock& lock, const LockVie
 }
 
 Response explained(const LockView& view, const core::Leases& leases) {
-    static_assert(fields_of<statemachine::Lock> == 6);
+    static_assert(fields_of<statemachine::Lock> == 7);
     static_assert(fields_of<statemachine::Waiter> == 14);
     JsonWriter json;
     write_head(json, view, leases);

@@ -91,10 +91,10 @@ SessionView view_for(const statemachine::Rights& rights, const Machine& state, S
 }
 
 SessionView take_session(const Machine& state, const Call& call, SessionId id) {
-    const auto [caller, rights] = identify(*state.access(), call.auth.credentials);
-    const auto denied = state.denial_of_keep_alive(caller, id);
-    if (denied && !sees_all_sessions(*rights)) return {.denied = denied};
-    return view_for(*rights, state, id);
+    const Principal who = identify(*state.access(), call.auth.credentials);
+    const auto denied = state.denial_of_keep_alive(who.caller, id);
+    if (denied && !sees_all_sessions(*who.rights)) return {.denied = denied};
+    return view_for(*who.rights, state, id);
 }
 
 struct SessionList {

@@ -1,8 +1,24 @@
 // Enables access control for the second half of the requests.
+import {generateKeyPairSync, sign} from 'node:crypto';
 import {call, carry} from './http.mjs';
 
 // The requests must not change these, or they would revoke their own token.
 export const own = {identity: 'driver', policy: 'operators', token: ''};
+
+const {publicKey, privateKey} = generateKeyPairSync('ed25519');
+export const issuer = {
+    issuer: 'https://issuer.example',
+    audience: 'gavel',
+    keys: {keys: [publicKey.export({format: 'jwk'})]},
+    rules: [{claims: {sub: 'job-*'}, identity: own.identity}],
+};
+
+/** @param {string} subject */
+export function jwtFor(subject) {
+    const claims = {iss: issuer.issuer, aud: issuer.audience, sub: subject, exp: Math.floor(Date.now() / 1000) + 600};
+    const signed = [{alg: 'EdDSA'}, claims].map(part => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
+    return `${signed}.${sign(null, Buffer.from(signed), privateKey).toString('base64url')}`;
+}
 
 /**
  * @param {string} endpoint
@@ -25,6 +41,7 @@ export async function switchOn(socket) {
     }
     await ask(socket, 'POST', '/v1/access/enable');
     await ask(socket, 'PUT', `/v1/access/identities/${own.identity}`, {policies: [own.policy]});
+    await ask(socket, 'PUT', `/v1/access/issuers/${own.identity}`, issuer);
     const made = await ask(socket, 'POST', '/v1/access/tokens', {identity: own.identity});
     own.token = made.id;
     carry(made.token);

@@ -23,7 +23,7 @@ const oddities = [
     ['a name that is none', (request, chance) => {
         const parameter = Object.keys(request.path)[0];
         if (!parameter) return undefined;
-        const bad = chance.pick(['a//b', '../a', 'a/./b', '%00', '%ff', '%C2%85', '%zz', 'a%2F%2Fb', 'x'.repeat(401)]);
+        const bad = chance.pick(['a//b', '../a', 'a/./b', '%00', '%ff', '%C2%85', '%zz', 'a%2F%2Fb', 'x'.repeat(2049)]);
         request.target = request.operation.path.replace(`{${parameter}}`, bad).replaceAll(/\{\w+\}/g, '1');
         return {only: [400, 404, 405]};
     }],

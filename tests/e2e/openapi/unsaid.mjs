@@ -2,7 +2,7 @@
 // has to live until the end.
 import {once} from 'node:events';
 import {createServer} from 'node:net';
-import {own} from './access.mjs';
+import {issuer, jwtFor, own} from './access.mjs';
 
 const conditions = ['If-Match', 'If-None-Match'];
 const founders = [1, 2, 3];
@@ -147,6 +147,7 @@ const rules = {
     explainAccess(request, values, chance) {
         const realm = request.query.find(([name]) => name === 'realm')[1];
         set(request, 'verb', chance.pick(verbs[realm]));
+        if (realm !== 'config' && has(request, 'name')) set(request, 'name', 'deploy/');  // Only key names may be long.
     },
     getPolicy: nameOneOfFew,
     removePolicy: nameOneOfFew,
@@ -176,6 +177,21 @@ const rules = {
     revokeToken(request) {
         if (request.path.id === own.token) request.path.id = '0'.repeat(16);
         drop(request, 'now');
+    },
+    // The requests go on with the old token.
+    rotateToken(request) {
+        if (request.body) setBody(request, {grace: '1h'});
+    },
+    signIn(request, values, chance) {
+        if (chance.often(80)) setBody(request, {jwt: jwtFor(chance.pick(['job-1', 'job-2', 'other']))});
+    },
+    getIssuer: nameOneOfFew,
+    removeIssuer: nameOneOfFew,
+    setIssuer(request, values, chance) {
+        const body = {...documentOf(request, values, chance), keys: issuer.keys};
+        if (body.rules) body.rules = issuer.rules;
+        if (body.token_ttl) body.token_ttl = chance.pick(['1s', '24h']);
+        setBody(request, body);
     },
     handLeadershipOver(request, values, chance) {
         drop(request, 'force');

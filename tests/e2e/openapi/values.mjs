@@ -67,22 +67,22 @@ export class Values {
     string(schema, component) {
         const {chance} = this;
         const {minLength = 0, maxLength = 60, pattern, format} = schema;
-        if (component === 'Name') return this.name();
+        if (component === 'Name' || component === 'KeyName') return this.name(maxLength);
         if (format === 'date-time') return '2026-01-31T12:00:00.000Z';
         if (pattern) return chance.sample(fc.stringMatching(new RegExp(pattern, 'u')));
         for (;;) {
             const made = chance.often(60) ? chance.sample(fc.stringMatching(/^[a-z0-9 -]{1,12}$/)) : chance.sample(unusual);
             if (component === 'RulePrefix' && /(^|\/)\.{0,2}\//.test(made)) continue;
-            if (chance.often(3) && maxLength <= 400) return 'x'.repeat(maxLength);
+            if (chance.often(3) && maxLength <= 2048) return 'x'.repeat(maxLength);
             if (Buffer.byteLength(made) <= maxLength && made.length >= minLength && printable(made)) return made;
         }
     }
 
     // Few, so that requests meet; and odd ones.
-    name() {
+    name(bytesMax) {
         const {chance} = this;
         if (chance.often(85)) return chance.pick(['app/a', 'app/b', 'app/deep/er', 'deploy', 'x', 'täglich/☃']);
-        if (chance.often(10)) return 'n'.repeat(400);
+        if (chance.often(10)) return 'n'.repeat(bytesMax);
         const segment = () => chance.sample(fc.string({unit: 'grapheme', minLength: 1, maxLength: 10}))
             .replaceAll('/', '-');
         const made = [segment(), segment()].filter(each => !['.', '..'].includes(each) && printable(each));

@@ -16,6 +16,7 @@ FakeCall::~FakeCall() = default;
 void FakeCall::respond(Response response) {
     if (answer) ++answers_too_many;
     waiting.reset();
+    auth.stream_slot.reset();
     if (speaks_consul) watching.reset();
     hold_to_contract(response, request.method != Method::head);
     if (!response.applied) response.applied = revision;

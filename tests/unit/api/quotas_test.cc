@@ -87,7 +87,7 @@ TEST(QuotasOverHttp, AreNoMoreThanTheLimitsAndNotMadeOfAnythingElse) {
         << "sessions have no prefix";
     EXPECT_EQ(desk.put("/v1/quotas/", R"({"keys":1})")->code(), "bad-name");
     EXPECT_EQ(desk.put("/v1/quotas/%FF", R"({"keys":1})")->code(), "bad-name");
-    EXPECT_EQ(desk.put("/v1/quotas/" + std::string(401, 'a'), R"({"keys":1})")->code(), "bad-name");
+    EXPECT_EQ(desk.put("/v1/quotas/" + std::string(2049, 'a'), R"({"keys":1})")->code(), "bad-name");
     EXPECT_EQ(desk.get("/v1/quotas")->json()["quotas"].size(), 1U);
 }
 

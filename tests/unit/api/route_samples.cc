@@ -4,6 +4,8 @@
 #include <string_view>
 #include <utility>
 
+#include "tests/unit/api/sample_issuer.h"
+
 namespace gavel::api::testing {
 namespace {
 
@@ -12,7 +14,7 @@ std::string body_for(const Route& route, std::string_view path) {
     constexpr std::array<std::pair<std::string_view, const char*>, 11> bodies{
         {{"/v1/locks/", R"({"session":"s1"})"},
          {"/v1/locks", R"({"session":"s1","locks":[{"name":"a"}]})"},
-         {"/v1/transactions", R"({"then":[{"get":{"key":"a"}}]})"},
+         {"/v1/transactions", R"({"then":[{"put":{"key":"a","value":1}}]})"},
          {"/v1/rollback", R"({"key":"a","to_revision":0})"},
          {"/v1/quotas", R"({"keys":1})"},
          {"/v1/schemas", "{}"},
@@ -23,6 +25,8 @@ std::string body_for(const Route& route, std::string_view path) {
          {"/v1/access", "{}"}}};
     if (!route.takes_body) return {};
     if (path == "/v1/members" && route.method == Method::put) return R"({"voters":[1]})";
+    if (path == "/v1/access/sign-in") return sign_in_body("s1");
+    if (path.starts_with("/v1/access/issuers")) return issuer_body("s1");
     for (const auto& [beginning, body] : bodies) {
         if (path.starts_with(beginning)) return body;
     }

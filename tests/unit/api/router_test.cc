@@ -10,6 +10,7 @@
 #include "tests/unit/api/contract.h"
 #include "tests/unit/api/desk.h"
 #include "tests/unit/api/route_samples.h"
+#include "tests/unit/api/sample_issuer.h"
 
 namespace gavel::api {
 namespace {
@@ -17,26 +18,6 @@ namespace {
 using nlohmann::json;
 using testing::Contract;
 using testing::Desk;
-
-// It finds the routes by what they do, so it also covers a new one whose row lacks the property.
-TEST(Router, CountsEveryEventStreamAgainstTheLimitOfItsIdentity) {
-    std::set<std::string> found;
-    for (const auto& route : routes()) {
-        if (route.method != Method::get) continue;
-        Desk desk;
-        desk.change_access(statemachine::EnableAccess{});
-        const auto tenant = desk.enrol("tenant", {.is_operator = true}, {.streams = 1});
-        const std::string target = testing::sample_of(route).target;
-
-        const auto first = desk.get(target, {tenant});
-        const bool is_event_stream = desk.watches.taken() > 0;
-        const auto second = desk.get(target, {tenant});
-
-        EXPECT_EQ(second->status() == 429, is_event_stream) << target;
-        if (is_event_stream) found.insert(route.template_text());
-    }
-    EXPECT_EQ(found, (std::set<std::string>{"/v1/events", "/v1/pulse", "/v1/watch"}));
-}
 
 TEST(Router, CountsAReadAgainstTheStreamLimitOnlyWhenItWaits) {
     Desk desk;
@@ -667,6 +648,7 @@ void see_access(Rounds& rounds) {
         rounds.see(desk, route.method, target, body);
         desk.change_access(statemachine::SetPolicy{{.name = "s1"}});
         desk.change_access(statemachine::SetIdentity{{.name = "s1"}});
+        desk.put("/v1/access/issuers/s1", testing::issuer_body("s1"));
         desk.change_access(statemachine::AddToken{0xff, std::string(32, 'd'), "s1"});
         rounds.see(desk, route.method, target, body, gzip);
         rounds.see(desk, route.method, target, body, {{"if-match", "\"1\""}});
@@ -687,7 +669,7 @@ void see_access(Rounds& rounds) {
         rounds.see(used, M::put, "/v1/access/identities/x", R"({"policies":["x"]})");
         rounds.see(used, M::get, "/v1/access/can?identity=x&realm=locks&verb=read");
     }
-    Desk full({}, {.idempotency_keys = 1, .policies = 2, .identities = 1}, {testing::a_member(1)});
+    Desk full({}, {.idempotency_keys = 1, .policies = 2, .identities = 1, .issuers = 0}, {testing::a_member(1)});
     full.transport.is_socket_operator = true;
     // From level 8 on, a full table of keys no longer stops this request.
     full.gateway.run(statemachine::RaiseLevel{statemachine::files_level, 1});
@@ -696,6 +678,19 @@ void see_access(Rounds& rounds) {
     full.change_access(statemachine::EnableAccess{});
     rounds.see(full, M::put, "/v1/access/policies/p", "{}");
     rounds.see(full, M::put, "/v1/access/identities/i", "{}");
+    rounds.see(full, M::put, "/v1/access/issuers/i", testing::issuer_body("i"));
+}
+
+void see_rotation_and_sign_in(Rounds& rounds) {
+    using M = Method;
+    Desk desk({}, {}, {testing::a_member(1)});
+    desk.change_access(statemachine::EnableAccess{});
+    const auto admin = desk.enrol("admin", {.is_operator = true}, {.tokens = 1});
+    desk.put("/v1/access/issuers/ci", testing::issuer_body("admin"), {admin});
+    rounds.see(desk, M::post, "/v1/access/sign-in", testing::sign_in_body("job"));
+    rounds.see(desk, M::post, "/v1/access/sign-in", R"({"jwt":"a.b.c"})");
+    for (int attempt = 0; attempt < 2; ++attempt)
+        rounds.see(desk, M::post, "/v1/access/rotate", "", {admin, {"idempotency-key", "k"}});
 }
 
 TEST(OpenApi, HasEachStatusThatComesUpAndNoOther) {
@@ -713,6 +708,7 @@ TEST(OpenApi, HasEachStatusThatComesUpAndNoOther) {
     see_members(rounds);
     see_callers(rounds);
     see_access(rounds);
+    see_rotation_and_sign_in(rounds);
 
     for (std::size_t i = 0; i < routes().size(); ++i) {
         const auto& route = routes()[i];

@@ -294,14 +294,34 @@ TEST(TransactionResource, IsDoneOncePerIdempotencyKey) {
     // Another value has taken the place of the one that was got.
     EXPECT_EQ(later->json()["results"][2],
               json::parse(R"({"get":{"exists":true,"key":"b","revision":1}})"));
-    EXPECT_EQ(desk.post(target, R"({"then":[{"get":{"key":"a"}}]})", once)->code(),
+    EXPECT_EQ(desk.post(target, R"({"then":[{"delete":{"key":"a"}}]})", once)->code(),
               "idempotency-key-reused");
     EXPECT_EQ(desk.get("/v1/config/a")->field("Gavel-Version"), "1");
 }
 
+TEST(TransactionResource, WithoutWritesIsALinearizableReadOutsideTheLog) {
+    Desk desk;
+    const auto revision = desk.gateway.put("a", "old");
+    const Desk::Headers once{{"idempotency-key", "k"}};
+    const std::string body =
+        R"({"if":[{"key":"a","version":1}],"then":[{"get":{"key":"a"}}],"else":[{"get":{"key":"b"}}]})";
+
+    const auto first = desk.post(target, body, once)->json();
+    desk.gateway.put("a", "new");
+    const auto second = desk.post(target, body, once)->json();
+
+    EXPECT_EQ(first["revision"], revision);
+    EXPECT_EQ(first["results"][0]["get"]["value"], "old");
+    EXPECT_EQ(second["succeeded"], false);
+    EXPECT_EQ(second["results"][0]["get"]["exists"], false);
+    EXPECT_EQ(desk.post(target, body, {{"gavel-lock", "l;token=9"}})->code(), "stale-token");
+    EXPECT_TRUE(desk.gateway.submissions.empty());
+    EXPECT_FALSE(desk.gateway.reads.back().stale);
+}
+
 TEST(TransactionResource, SaysWhyTheServiceCouldNot) {
     Desk desk;
-    const std::string body = R"({"then":[{"get":{"key":"a"}}]})";
+    const std::string body = R"({"then":[{"delete":{"key":"a"}}]})";
     desk.gateway.failure = core::Failure{core::Failure::Kind::no_leader};
     EXPECT_EQ(desk.post(target, body)->code(), "no-leader");
     desk.gateway.failure = core::Failure{core::Failure::Kind::outcome_unknown};
