@@ -10,7 +10,7 @@ Agent::Registrant prepare_registrant(const Call& call) {
     });
     const statemachine::Rights& rights = *call.auth.principal.rights;
     return {.id = rights.id(),
-            .is_operator = call.auth.is_enforced && rights.is_operator(),
+            .is_operator = call.auth.has_reserve(),
             .limit = rights.allowance().registrations};
 }
 
