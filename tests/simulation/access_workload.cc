@@ -18,17 +18,34 @@ void AccessWorkload::start() {
     const Time every = world_.settings().access_every;
     if (every == 0) return;
     world_.schedule().after(prng_.below(2 * every) + 1, [this] {
-        if (world_.is_healed()) return;
+        if (world_.is_healed()) return remove_owners_of_endless_sessions();
         Member& member = world_.member(prng_.next());
         if (member.is_up()) act(member);
         start();
     });
 }
 
+// The healed cluster must lose all its sessions, and those without a TTL go only with their owners.
+void AccessWorkload::remove_owners_of_endless_sessions() {
+    const Machine& state = world_.observer().machine();
+    for (const auto& [id, session] : state.sessions()) {
+        if (session->has_ttl() || session->name != "endless") continue;
+        const auto owner = state.access()->rights_of(session->owner);
+        expect(owner != nullptr, "no session without a TTL outlives its owner");
+        Member& member = world_.member(prng_.next());
+        if (!member.is_up()) continue;
+        submit(member, ChangeAccess{RemoveIdentity{owner->identity().name}},
+               {.by = Caller::By::socket});
+    }
+    world_.schedule().after(200 * millisecond, [this] { remove_owners_of_endless_sessions(); });
+}
+
 void AccessWorkload::act(Member& member) {
     const Caller at_socket{.by = Caller::By::socket};
     const auto& tables = *member.core().machine().access();
     if (!tables.is_on()) return submit(member, ChangeAccess{EnableAccess{}}, at_socket);
+    has_tenant_level_ = member.core().machine().globals().level >= tenant_level;
+    if (has_tenant_level_ && prng_.chance(12)) return act_on_credentials(member, tables);
     if (prng_.chance(tables.tokens.size() < 3 ? 70 : 15)) {
         const ChangeAccess command = change();
         return submit(member, command, prng_.chance(90) ? at_socket : random_caller());
@@ -44,6 +61,73 @@ void AccessWorkload::act(Member& member) {
     submit(member, work(session), caller);
 }
 
+void AccessWorkload::act_on_credentials(Member& member, const AccessState& tables) {
+    const std::uint64_t dice = prng_.below(100);
+    if (tables.issuers.empty() || dice < 15) {
+        const ChangeAccess command{.change = issuer_change(), .now = prng_.chance(30)};
+        return submit(member, command, {.by = Caller::By::socket});
+    }
+    if (dice < 55) return submit(member, ChangeAccess{sign_in(tables)}, {});
+    const Caller caller{.by = Caller::By::token, .token = token_id()};
+    if (dice < 75) {
+        return submit(member, OpenSession{.name = "endless", .consul = ConsulTerms{}}, caller);
+    }
+    const RotateToken rotate{.id = token_id(),
+                             .digest = std::string(token_digest_bytes, 'd'),
+                             .grace = static_cast<DurationMs>(1'000 * prng_.below(3))};
+    submit(member, ChangeAccess{rotate}, caller);
+}
+
+AccessChange AccessWorkload::issuer_change() {
+    if (prng_.chance(25)) return RemoveIssuer{"platform"};
+    return SetIssuer{{.name = "platform",
+                      .issuer = "https://platform",
+                      .audience = name("audience", 2),
+                      .keys = name("keys", 2),
+                      .rules = {{{{"sub", "*"}}, "${sub}"}},
+                      .token_ttl = static_cast<DurationMs>(prng_.between(1'000, longest_ttl_ms))}};
+}
+
+SignIn AccessWorkload::sign_in(const AccessState& tables) {
+    const Issuer& issuer = *tables.issuers.begin()->second;
+    const std::string who = name("g", 3);
+    std::string jwt_digest = name(who.c_str(), 2);
+    jwt_digest.resize(token_digest_bytes, 'j');
+    return {.id = token_id(),
+            .digest = std::string(token_digest_bytes, 'd'),
+            .identity = who,
+            .origin = {issuer.name, who, jwt_digest},
+            .issuer_revision = issuer.revision};
+}
+
+Allowance AccessWorkload::allowance() {
+    if (!has_tenant_level_ || prng_.chance(40)) return {};
+    const auto sometimes = [this](std::uint64_t most) {
+        return prng_.chance(35) ? prng_.between(1, most) : 0;
+    };
+    return {.sessions = sometimes(4),
+            .idempotency_keys = sometimes(4),
+            .waits = sometimes(2),
+            .locks = sometimes(2),
+            .lock_bytes = sometimes(30),
+            .lock_delays = sometimes(1),
+            .clients = sometimes(4),
+            .tokens = sometimes(3)};
+}
+
+TokenId AccessWorkload::token_id() { return prng_.below(has_tenant_level_ ? 8 : 5); }
+
+// No key is sent twice, because a token's ID may belong to another identity by then.
+std::optional<IdempotencyKey> AccessWorkload::idempotency_key(const Member& member) {
+    if (!has_tenant_level_ || prng_.chance(40)) return std::nullopt;
+    std::string key = "client-of-a-guest-" + std::to_string(++keys_sent_);
+    if (prng_.chance(70)) {
+        const Revision seen = prng_.chance(80) ? member.core().machine().applied() : 0;
+        key = "gavel-seq." + key + ".1." + std::to_string(seen);
+    }
+    return IdempotencyKey{key, prng_.next()};
+}
+
 std::string AccessWorkload::name(const char* prefix, std::uint64_t count) {
     return prefix + std::to_string(prng_.below(count));
 }
@@ -54,7 +138,7 @@ Caller AccessWorkload::random_caller() {
         if (prng_.chance(50)) caller.names.push_back(name("cn:g", 3));
         return caller;
     }
-    return prng_.chance(10) ? Caller{} : Caller{.by = Caller::By::token, .token = prng_.below(5)};
+    return prng_.chance(10) ? Caller{} : Caller{.by = Caller::By::token, .token = token_id()};
 }
 
 ChangeAccess AccessWorkload::change() {
@@ -66,19 +150,23 @@ ChangeAccess AccessWorkload::change() {
             const auto verbs = static_cast<Verbs>((prng_.next() | prng_.next()) & verbs_of(realm));
             policy.rules.push_back({realm, prng_.chance(75) ? "w/" : name("w/", 2), verbs});
         }
+        if (has_tenant_level_ && prng_.chance(30))
+            policy.rules.push_back({Realm::config, "w/${identity}/", verb::write, true});
+        policy.allowance = allowance();
         return {.change = SetPolicy{policy}, .now = now};
     }
     const std::string who = name("g", 3);
     if (dice < 50) {
         Identity identity{.name = who, .policies = {name("p", 2)}};
         if (prng_.chance(70)) identity.certificates = {"cn:" + who};
+        identity.allowance = allowance();
         return {.change = SetIdentity{identity}, .now = now};
     }
     if (dice < 54) return {.change = RemoveIdentity{who}, .now = now};
-    if (dice < 62) return {.change = RemoveToken{prng_.below(5)}, .now = now};
+    if (dice < 62) return {.change = RemoveToken{token_id()}, .now = now};
     const auto ttl =
         static_cast<DurationMs>(prng_.chance(50) ? prng_.between(500, longest_ttl_ms) : 0);
-    return {.change = AddToken{.id = prng_.below(5),
+    return {.change = AddToken{.id = token_id(),
                                .digest = std::string(token_digest_bytes, 'd'),
                                .identity = who,
                                .ttl = ttl}};
@@ -87,7 +175,10 @@ ChangeAccess AccessWorkload::change() {
 Command AccessWorkload::work(SessionId session) {
     const std::string thing = name("w/", 2);
     const std::uint64_t dice = prng_.below(100);
-    if (session == 0 && dice < 60) return OpenSession{.name = "guest", .ttl = 4'000};
+    if (session == 0 && dice < 60) {
+        const DurationMs lock_delay = has_tenant_level_ && prng_.chance(40) ? 300 : 0;
+        return OpenSession{.name = "guest", .ttl = 4'000, .lock_delay = lock_delay};
+    }
     const DurationMs ttl = session == 0 ? 2'000 : 0;
     if (dice < 8) {
         return AcquireLocks{.session = session, .locks = {{"w/0"}, {"w/1"}}, .wait = 3'000};
@@ -97,6 +188,11 @@ Command AccessWorkload::work(SessionId session) {
     }
     if (dice < 60) return ReleaseLock{.name = thing, .session = session};
     if (dice < 64 && session != 0) return EndSession{session};
+    if (dice < 70 && has_tenant_level_) {
+        std::string key = name("w/g", 3) + '/';
+        key.resize(prng_.chance(50) ? name_bytes_max + 1 : key_name_bytes_max, 'n');
+        return PutKey{.key = key, .value = "w", .session = session};
+    }
     if (dice < 80) return PutKey{.key = thing, .value = "w", .session = session};
     return Transact{.compares = {{.kind = Compare::Kind::exists, .name = name("w/", 2)}},
                     .then = {DeleteOperation{thing}},
@@ -104,8 +200,13 @@ Command AccessWorkload::work(SessionId session) {
 }
 
 void AccessWorkload::submit(Member& member, Command command, const Caller& caller) {
+    const bool is_write =
+        std::holds_alternative<PutKey>(command) || std::holds_alternative<Transact>(command);
     const core::Submission submission{
-        .command = std::move(command), .timeout = std::chrono::seconds(1), .caller = caller};
+        .command = std::move(command),
+        .idempotency = is_write ? idempotency_key(member) : std::nullopt,
+        .timeout = std::chrono::seconds(1),
+        .caller = caller};
     member.call(
         [submission](core::Core& core, std::uint64_t ticket) {
             core.submit(ticket, core::Submission(submission));

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -16,7 +17,8 @@ class World;
 // Enables access control, and keeps changing the policies, identities and tokens for a prefix of
 // its own. Meanwhile its callers work under that prefix, through any member. AccessModel checks
 // their commands, and this class checks their reads and keep-alives. The anonymous identity keeps
-// all permissions, because all other clients are anonymous. Owned by the World.
+// all permissions, because all other clients are anonymous. From level 8 on it also uses limits,
+// issuers, rotation, long key names and sessions without a TTL. Owned by the World.
 class AccessWorkload {
 public:
     static constexpr std::uint64_t longest_ttl_ms = 8'000;  // This limits the TTL of access tokens.
@@ -27,7 +29,14 @@ public:
 
 private:
     void act(Member& member);
+    void act_on_credentials(Member& member, const statemachine::AccessState& tables);
     statemachine::ChangeAccess change();
+    statemachine::AccessChange issuer_change();
+    statemachine::SignIn sign_in(const statemachine::AccessState& tables);
+    statemachine::Allowance allowance();
+    statemachine::TokenId token_id();
+    std::optional<statemachine::IdempotencyKey> idempotency_key(const Member& member);
+    void remove_owners_of_endless_sessions();
     statemachine::Command work(statemachine::SessionId session);
     statemachine::Caller random_caller();
     std::string name(const char* prefix, std::uint64_t count);
@@ -38,6 +47,8 @@ private:
 
     World& world_;
     Prng prng_;
+    bool has_tenant_level_{};  // This describes the member that is asked.
+    std::uint64_t keys_sent_{};
     // This holds the most recent sessions.
     std::deque<std::pair<statemachine::SessionId, statemachine::Caller>> sessions_;
 };

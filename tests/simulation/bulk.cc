@@ -61,7 +61,9 @@ Transact Bulk::transaction() {
 
 std::string Bulk::name(std::uint64_t number) {
     std::string made = "z/" + std::to_string(number);
-    made.resize(name_bytes_max - prng_.below(2), 'n');
+    const bool is_long =
+        world_.observer().machine().globals().level >= long_names_level && number % 2 == 0;
+    made.resize((is_long ? key_name_bytes_max : name_bytes_max) - prng_.below(2), 'n');
     return made;
 }
 

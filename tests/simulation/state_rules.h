@@ -5,6 +5,7 @@
 
 #include "statemachine/machine.h"
 #include "tests/simulation/access_model.h"
+#include "tests/simulation/limit_model.h"
 #include "tests/simulation/reached.h"
 #include "tests/simulation/room.h"
 #include "tests/simulation/turns.h"
@@ -12,9 +13,9 @@
 namespace gavel::simulation {
 
 // What must hold of each command that is executed: of locks (Turns), quotas (Room), access
-// (AccessModel), sessions, ephemeral keys and schemas. What it compares with it keeps itself, by
-// what commands ask and events tell, and takes from no index of the state machine's where it can be
-// wrong with that.
+// (AccessModel), limits (LimitModel), sessions, ephemeral keys and schemas. What it compares with
+// it keeps itself, by what commands ask and events tell, and takes from no index of the state
+// machine's where it can be wrong with that.
 class StateRules {
 public:
     // Both must outlive it.
@@ -23,6 +24,7 @@ public:
           reached_(reached),
           room_(machine, reached),
           access_model_(machine, reached),
+          limit_model_(machine, reached),
           turns_(machine, reached, &access_model_) {}
 
     // The machine has just executed the entry.
@@ -54,6 +56,7 @@ private:
     Reached& reached_;
     Room room_;
     AccessModel access_model_;
+    LimitModel limit_model_;
     Turns turns_;
     std::map<std::string, statemachine::Revision> schemas_;     // By prefix, as commands set them.
     std::map<std::string, statemachine::SessionId> ephemeral_;  // Keys, and whose they are.

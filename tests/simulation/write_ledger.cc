@@ -14,6 +14,12 @@ using namespace statemachine;  // NOLINT(google-build-using-namespace)
 void WriteLedger::check(const Entry& entry, const Applied& applied) {
     const Revision floor = machine_.globals().clients_floor;
     if (std::exchange(floor_, floor) != floor) reached_.count("client row evicted");
+    for (const Row& row : applied.changed) {
+        const auto* record = std::get_if<Ptr<WriteRecord>>(&row.value);
+        if (record == nullptr || (*record)->name.high != 0 || (*record)->name.low != 0) continue;
+        has_identity_floor_ = true;
+        reached_.count("client row evicted under its identity's floor");
+    }
     if (!entry.idempotency) return;
     const IdempotencyKey& key = *entry.idempotency;
     const bool expired = std::holds_alternative<IdempotencyKeyExpired>(applied.outcome);
@@ -30,7 +36,7 @@ void WriteLedger::check(const Entry& entry, const Applied& applied) {
         expect(!parse_sequenced_key(key.key), "a sequenced write is not refused for table space");
         reached_.count("plain key refused by a full table");
     }
-    check_sequence(key, !refused, expired);
+    check_sequence(entry, !refused, expired);
 }
 
 void WriteLedger::check_acknowledged(const IdempotencyKey& key) const {
@@ -58,7 +64,9 @@ void WriteLedger::check_repeat(const IdempotencyKey& key, const Applied& applied
                                                         : "sequenced key repeated");
 }
 
-void WriteLedger::check_sequence(const IdempotencyKey& key, bool executed, bool expired) {
+void WriteLedger::check_sequence(const Entry& entry, bool executed, bool expired) {
+    const IdempotencyKey key = entry.idempotency.value_or(IdempotencyKey{});
+    const bool has_credentials = entry.caller.by != Caller::By::nothing;
     const auto sequenced = parse_sequenced_key(key.key);
     if (!sequenced || machine_.globals().level < sequence_level) {
         return expect(!expired, "a plain key does not expire early");
@@ -72,7 +80,8 @@ void WriteLedger::check_sequence(const IdempotencyKey& key, bool executed, bool 
         client.executed = sequenced->sequence;
     }
     if (!expired) return;
-    expect(is_overtaken || floor_ != 0, "a key expires only by a later write or an eviction");
+    const bool has_evicted = floor_ != 0 || (has_credentials && has_identity_floor_);
+    expect(is_overtaken || has_evicted, "a key expires only by a later write or an eviction");
     if (is_overtaken) {
         reached_.count("key expired by a later write");
     } else {

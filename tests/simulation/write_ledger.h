@@ -42,13 +42,14 @@ private:
                           const statemachine::Applied& applied);
     void check_repeat(const statemachine::IdempotencyKey& key,
                       const statemachine::Applied& applied) const;
-    void check_sequence(const statemachine::IdempotencyKey& key, bool executed, bool expired);
+    void check_sequence(const statemachine::Entry& entry, bool executed, bool expired);
 
     const statemachine::Machine& machine_;
     Reached& reached_;
     std::map<std::uint64_t, Execution> executions_;  // The map is indexed by fingerprint.
     std::map<std::string, Sequences, std::less<>> clients_;
     statemachine::Revision floor_ = 0;  // Each eviction raises it.
+    bool has_identity_floor_{};         // An identity other than anonymous has lost a client.
 };
 
 }  // namespace gavel::simulation

@@ -17,6 +17,23 @@ protected:
         return std::get<Failure>(take_answers<Turn::Submitted>().at(0).result).kind;
     }
 
+    void enable_access() {
+        execute_command(statemachine::RaiseLevel{statemachine::newest_level,
+                                                 context.globals().epochs.back().number});
+        context.machine.apply(context.machine.applied() + 1,
+                              {.command = statemachine::ChangeAccess{statemachine::EnableAccess{}},
+                               .caller = at_socket});
+    }
+    // Returns whether the command was started, and neither rejected nor queued.
+    bool starts(statemachine::Command command, const statemachine::Caller& caller) {
+        const std::size_t before = requests.pending();
+        requests.submit(++last_ticket,
+                        {.command = std::move(command), .timeout = ten_seconds, .caller = caller});
+        return requests.pending() > before;
+    }
+
+    const statemachine::Caller at_socket{.by = statemachine::Caller::By::socket};
+    std::uint64_t last_ticket = 0;
     ClientRequests requests{context, proposals, waits, turn};
 };
 
@@ -57,6 +74,43 @@ TEST_F(ClientRequestsTest, AClientDisplacesAFillerButNotAnotherClient) {
     EXPECT_TRUE(turn.answers.empty());
     submit(8);
     EXPECT_EQ(take_failure(), Failure::Kind::overloaded);
+}
+
+TEST_F(ClientRequestsTest, AnOperatorHasAReserveAboveTheLimitOfPendingCommands) {
+    limits.submissions = limits.operator_reserve = 1;
+    const statemachine::OpenSession open{.ttl = 1'000};
+    ASSERT_TRUE(starts(open, {}));
+    EXPECT_FALSE(starts(open, at_socket)) << "without access control there are no operators";
+    enable_access();
+
+    EXPECT_FALSE(starts(open, {}));
+    EXPECT_TRUE(starts(open, at_socket));
+    EXPECT_FALSE(starts(open, at_socket));
+}
+
+TEST_F(ClientRequestsTest, AnOperatorHasAReserveAboveTheLimitOfWaits) {
+    limits.waits = 0;
+    enable_access();
+    const statemachine::AcquireLock wait{.name = "l", .wait = 1'000, .ttl = 1'000};
+
+    EXPECT_FALSE(starts(wait, {}));
+    EXPECT_TRUE(starts(wait, at_socket));
+}
+
+TEST_F(ClientRequestsTest, AnOperatorsRevocationDoesNotQueueBehindExpensiveCommands) {
+    enable_access();
+    for (int i = 0; i < 40; ++i) {
+        const statemachine::SetIdentity set{{.name = "i" + std::to_string(i)}};
+        context.machine.apply(context.machine.applied() + 1,
+                              {.command = statemachine::ChangeAccess{set}, .caller = at_socket});
+    }
+    const statemachine::PutKey large{.key = "k", .value = Bytes(std::string(1U << 20U, 'v'))};
+    while (starts(large, {})) {
+    }
+    const statemachine::ChangeAccess revoke{statemachine::RemoveIdentity{"i0"}};
+
+    EXPECT_FALSE(starts(revoke, {}));
+    EXPECT_TRUE(starts(revoke, at_socket));
 }
 
 }  // namespace

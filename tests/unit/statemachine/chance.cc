@@ -140,7 +140,7 @@ std::string Chance::sequenced_key(const Machine& machine) {
 ConsulOperation Chance::consul_operation(const Machine& machine) {
     using Verb = ConsulOperation::Verb;
     const auto verb = percent(35) ? Verb::lock : static_cast<Verb>(prng_.below(14));
-    ConsulOperation one{.verb = verb, .key = name("key/", 8)};
+    ConsulOperation one{.verb = verb, .key = key_name(machine)};
     if (percent(one.names_a_tree() ? 60 : 8)) one.key.resize(prng_.below(5));
     const auto present = machine.key(one.key);
     one.index = present && percent(70) ? present->modified : prng_.below(2);
@@ -155,6 +155,16 @@ ConsulOperation Chance::consul_operation(const Machine& machine) {
 
 std::string Chance::name(const char* prefix, std::uint64_t count) {
     return prefix + std::to_string(prng_.below(count));
+}
+
+// From level 8 on two of the eight names are long, if the store has room for them.
+std::string Chance::key_name(const Machine& machine) {
+    std::string key = name("key/", 8);
+    const bool allows_long = machine.globals().level >= long_names_level &&
+                             machine.limits().key_bytes > key_name_bytes_max;
+    if (allows_long && key == "key/6") key.resize(name_bytes_max + 1, 'n');
+    if (allows_long && key == "key/7") key.resize(key_name_bytes_max, 'n');
+    return key;
 }
 
 // Mostly of a member that there is: what comes from one that has gone is not executed.
@@ -226,7 +236,7 @@ Compare Chance::compare(const Machine& machine) {
         const std::string lock = name("lock/", 5);
         return {kind, lock, token(machine, lock), {}};
     }
-    const std::string key = name("key/", 8);
+    const std::string key = key_name(machine);
     const auto present = machine.key(key);
     Compare compare{.kind = kind, .name = key};
     if (present && prng_.chance(80)) {
@@ -237,7 +247,7 @@ Compare Chance::compare(const Machine& machine) {
 }
 
 Operation Chance::operation(const Machine& machine) {
-    const std::string key = name("key/", 8);
+    const std::string key = key_name(machine);
     switch (prng_.below(5)) {
         case 0:
             return DeleteOperation{prng_.chance(20) ? "key" : key, prng_.chance(40)};
@@ -337,7 +347,7 @@ Revision Chance::schema_of(const Machine& machine, const std::string& key) {
 
 Command Chance::command(const Machine& machine) {
     const SessionId who = session(machine);
-    const std::string lock = name("lock/", 5), key = name("key/", 8);
+    const std::string lock = name("lock/", 5), key = key_name(machine);
     switch (prng_.below(29)) {
         case 28:
             if (is_lonely(machine)) return open_session();

@@ -46,7 +46,9 @@ inline constexpr Limits tight{.sessions = 5,
                               .client_bytes = 600,
                               .retained_history_bytes = 3'000,
                               .retained_history_ms = 2'500,
-                              .history_gaps = 4};
+                              .history_gaps = 4,
+                              .operator_reserve = 1,
+                              .issuers = 2};
 
 // Random commands over a handful of names, sessions and tokens, many of them senseless, some of
 // them repeats.
@@ -62,6 +64,7 @@ public:
 
 private:
     std::string name(const char* prefix, std::uint64_t count);
+    std::string key_name(const Machine& machine);
     RequestId request(const Machine& machine);
     SessionId session(const Machine& machine);
     Token token(const Machine& machine, const std::string& lock);

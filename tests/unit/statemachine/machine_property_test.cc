@@ -6,6 +6,7 @@
 
 #include "chance.h"
 #include "driver.h"
+#include "statemachine/access/access_state.h"
 #include "statemachine/rows/row_hash.h"
 
 namespace gavel::statemachine {
@@ -23,6 +24,8 @@ void expect_same(const Machine& one, const Machine& other) {
     ASSERT_EQ(hashes(one.rows()), hashes(other.rows()));
     ASSERT_EQ(one.key_bytes(), other.key_bytes());
     ASSERT_EQ(one.delayed_locks().size(), other.delayed_locks().size());
+    for (const auto& [id, rights] : one.access()->rights)
+        ASSERT_EQ(one.usage_of(id), other.usage_of(id));
     for (const auto& [id, session] : one.sessions()) {
         ASSERT_EQ(one.held_by(id), other.held_by(id));
         ASSERT_EQ(one.waited_for_by(id), other.waited_for_by(id));

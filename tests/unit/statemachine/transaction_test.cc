@@ -340,5 +340,24 @@ TEST(Transaction, MayBeTriedAgainUnderItsKeyAfterALimit) {
     EXPECT_EQ(driver.run(entry).outcome, Outcome(Transacted{true, 0, {{Did::deleted, 1}}}));
 }
 
+TEST(TransactionOfGets, HasTheSameResultOutsideTheLog) {
+    Driver driver;
+    driver.put("k", "v");
+    const Transact gets{.compares = {{Compare::Kind::absent, "k"}},
+                        .otherwise = {GetOperation{"k"}, GetOperation{"missing"}}};
+    const std::uint64_t hash = driver.machine().hash();
+
+    const Applied looked = driver.machine().look(gets);
+
+    EXPECT_EQ(driver.machine().hash(), hash);
+    EXPECT_EQ(looked.revision, driver.machine().applied());
+    ASSERT_EQ(looked.got.size(), 2U);
+    EXPECT_EQ(looked.got[0]->value.view(), "v");
+    EXPECT_EQ(looked.got[1], nullptr);
+    EXPECT_EQ(looked.outcome, driver.outcome(gets));
+    EXPECT_EQ(driver.machine().look(Transact{.guard = Guard{"l", 1}}).outcome,
+              Outcome(StaleToken{}));
+}
+
 }  // namespace
 }  // namespace gavel::statemachine
