@@ -13,7 +13,7 @@ namespace gavel::cli {
 
 Table::Table(const std::vector<std::string>& headings)
     : rows_{std::vector<Cell>(headings.begin(), headings.end())} {
-    for (auto& cell : rows_.front()) cell.tone = Tone::heading;
+    for (auto& cell : rows_.front()) cell = {printable(cell.text), Tone::heading};
 }
 
 void Table::add(std::vector<Cell> cells) {

@@ -194,15 +194,14 @@ TEST(Formats, HaveTheSameColumnsWithColoursAndNoColoursForPrograms) {
 }
 
 void expect_no_controls_on_a_terminal(const FakeServer& server, const char* format) {
+    const std::regex own_colours("\x1b\\[(0|1|32|33|1;31)m");
     std::size_t escaped = 0;
     each_command(describe_gavel(), [&](const CommandNode& command) {
         auto line = line_for(command);
         line.insert(line.begin(), {"-o", format});
         if (command.path == "top") line.emplace_back("--once");
         const auto ran = run(line, {server.endpoint()}, true);
-        // These colours are gavel's own.
-        const std::string shown =
-            std::regex_replace(ran.out + ran.err, std::regex("\x1b\\[(0|1|32|33|1;31)m"), "");
+        const std::string shown = std::regex_replace(ran.out + ran.err, own_colours, "");
         EXPECT_EQ(shown.find_first_of("\x1b\a\r\x7f\xC2"), std::string::npos)
             << command.path << " -o " << format << ": " << testing::PrintToString(shown);
         if (shown.find("[8m") != std::string::npos) ++escaped;
