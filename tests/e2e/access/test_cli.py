@@ -7,6 +7,7 @@ import pytest
 
 from support.access import ALL_KEYS, ALL_LOCKS, AccessCluster, socket_of
 from support.asking import await_that
+from support.jwt import JwtIssuer
 from support.run import Run
 
 
@@ -154,3 +155,77 @@ def test_a_holder_that_has_lost_its_permission_still_detects_a_broken_lock(run: 
         (cluster.folder / 'job').write_text(
             f'{sudo} identity set app --no-policies && {sudo} locks break a --reason hangs')
         cluster.gavel('--token-file token lock a -- sh job', 122)
+
+
+def test_use_is_shown_against_the_limits_of_policies_and_identities(run: Run) -> None:
+    with AccessCluster(run) as cluster:
+        cluster.deny_by_default()
+        for line in ('policy set team --locks ${identity}/=acquire --limit locks=1 --limit sessions=5',
+                     'policy set team --limit tokens=3', 'identity set red --policy team --limit sessions=9'):
+            cluster.gavel(f'sudo {line}')
+        red = cluster.token_for('red')
+        (cluster.folder / 'token').write_text(red.token)
+        red.call('PUT', 'locks/red/a?ttl=10m')
+
+        assert 'limit-reached' in cluster.gavel('--token-file token lock red/b --no-wait -- true', 125)
+        in_effect = 'locks=1/1,sessions=1/9,tokens=1/3'
+        assert in_effect in cluster.gavel('sudo identity ls')
+        assert in_effect in cluster.gavel('--token-file token access status')
+        assert '${identity}/=acquire; limits locks=1,sessions=5,tokens=3' in cluster.gavel('sudo policy ls')
+        rows = [line.split() for line in cluster.gavel('sudo identity usage red').splitlines()]
+        assert ['locks', '1', '1'] in rows and ['waits', '0', 'none'] in rows
+
+
+def test_blanks_around_the_name_of_a_rule_are_dropped(run: Run) -> None:
+    with AccessCluster(run, 1) as cluster:
+        cluster.enable_access()
+        subprocess.run(['gavel', '--endpoint', f'unix:{socket_of(cluster.members[0])}',
+                        'policy', 'set', 'readers', '--config', 'app/ = read'],
+                       env=cluster.environment(), check=True, timeout=60)
+        cluster.gavel('sudo identity set ann --policy readers')
+        cluster.gavel('sudo access can ann read app/db')
+        assert 'quotes' in cluster.gavel('sudo policy set readers --config "app/"=read', 2)
+
+
+def test_a_token_is_rotated_in_its_file_which_keeps_its_permissions(run: Run) -> None:
+    with AccessCluster(run) as cluster:
+        cluster.deny_by_default()
+        old, file = cluster.enrol('app', ALL_KEYS), cluster.folder / 'token'
+        file.write_text(old.token)
+        file.chmod(0o640)
+
+        assert 'gavel_' not in cluster.gavel('token rotate', GAVEL_TOKEN_FILE='token')
+        assert file.read_text().strip() != old.token and stat.S_IMODE(file.stat().st_mode) == 0o640
+        assert old.ask('GET', 'config').ok
+
+        cluster.gavel('--token-file token token rotate --file next --grace 0s')
+        cluster.gavel('--token-file next ls')
+        await_that('the old token expires',
+                   lambda: len(cluster.root.call('GET', 'access/tokens')['tokens']) == 1)
+        assert 'unauthenticated' in cluster.gavel('--token-file token ls', 125)
+        assert cluster.gavel('--token-file next token rotate --file -').startswith('gavel_')
+        assert '--token-file' in cluster.gavel('sudo token rotate', 125)
+
+
+def test_members_of_0_2_0_serve_the_old_commands_and_the_new_ones_ask_for_an_upgrade(run: Run) -> None:
+    with AccessCluster(run, level=7) as cluster:
+        cluster.start()
+        await_that('the level has risen', lambda: cluster.status(cluster.members[0])['format_level'] == 7)
+        for line in ('access enable', 'identity set anonymous --no-policies',
+                     'policy set app --config a=read', 'policy set app --config b=read',
+                     'identity set app --policy app --limit rate=90', 'token create app --file token',
+                     'token ls'):
+            cluster.gavel(f'sudo {line}')
+        assert 'rate=90' in cluster.gavel('sudo identity ls')
+        assert cluster.gavel('--token-file token access status -o value') == 'app\n'
+
+        JwtIssuer(cluster.folder).write_jwt(cluster.folder / 'jwt')
+        token = (cluster.folder / 'token').read_text()
+        for line in ('--jwt-file jwt ls', '--jwt-file jwt watch a', '--token-file token token rotate',
+                     'sudo issuer ls', 'sudo issuer set ci --audience gavel', 'sudo issuer rm ci',
+                     'sudo identity usage app', 'sudo policy set app --limit rate=1',
+                     'sudo policy set app --config ${identity}/=read'):
+            assert 'upgrade' in cluster.gavel(line, 125), line
+        assert 'unknown limit' in cluster.gavel('sudo identity set app --limit locks=1', 125)
+        assert (cluster.folder / 'token').read_text() == token
+        assert 'config b=read' in cluster.gavel('sudo policy ls')
