@@ -59,7 +59,9 @@ std::string encode_cursor(std::string_view after) {
 }
 
 std::optional<std::string> decode_cursor(std::string_view cursor) {
-    if (cursor.empty() || cursor.size() > 600) return std::nullopt;
+    // This covers the longest key name together with a revision.
+    constexpr std::size_t cursor_bytes_max = 4'096;
+    if (cursor.empty() || cursor.size() > cursor_bytes_max) return std::nullopt;
     auto bytes = from_base64(cursor, base64url_digits);
     // One text per cursor: leftover bits must be what the encoder leaves.
     if (!bytes || encode_cursor(*bytes) != cursor) return std::nullopt;
