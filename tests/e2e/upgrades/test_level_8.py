@@ -23,7 +23,7 @@ def test_a_long_key_name_is_refused_as_by_the_release_until_the_upgrade_is_final
             for name in 'k' * 401, LONG_NAME:
                 assert call(member, 'PUT', f'config/{name}', 1, 400)['code'] == 'bad-name'
                 puts = {'then': [{'put': {'key': name, 'value': 1}}]}
-                assert call(member, 'POST', 'transactions', puts, 400)['code'] == 'bad-name'
+                assert call(member, 'POST', 'transactions', puts, 400)['code'] == 'malformed-body'
         assert call(new, 'GET', f'config/{LONG_NAME}', status=404)['code'] == 'key-not-found'
         expect_one_state(cluster)
         for member in cluster.members[1:]:

@@ -305,9 +305,9 @@ std::string RequestGenerator::condition(const Machine& state) {
     }
 }
 
-std::string RequestGenerator::operation(const std::string& key) {
+std::string RequestGenerator::operation(const std::string& key, bool must_write) {
     const std::string of = field("key", text_of(key));
-    if (prng_.chance(30)) return '{' + field("get", '{' + of + '}') + '}';
+    if (!must_write && prng_.chance(30)) return '{' + field("get", '{' + of + '}') + '}';
     if (prng_.chance(20)) return '{' + field("delete", '{' + of + '}') + '}';
     std::string put = of + ',' + field("value", text_of(std::string(prng_.below(5), 'v')));
     if (prng_.chance(20)) {
@@ -333,7 +333,8 @@ void RequestGenerator::transact(const Machine& state) {
         // Each key is written at most once in a branch.
         std::string key = "k/" + std::to_string(part % 10) + std::to_string(part);
         if (prng_.chance(10)) key.resize(around(key.size(), key_name_bytes_), 'n');
-        lists[part < conditions + otherwise ? 1 : 2].push_back(operation(key));
+        // A transaction without a write is a read, and would produce no command.
+        lists[part < conditions + otherwise ? 1 : 2].push_back(operation(key, part + 1 == parts));
     }
     const auto body = [&](const std::string& put) {
         auto then = lists[2];

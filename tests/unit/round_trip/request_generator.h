@@ -58,7 +58,7 @@ private:
     void set_issuer();
     void consul_request(const statemachine::Machine& state);
     std::string condition(const statemachine::Machine& state);
-    std::string operation(const std::string& key);
+    std::string operation(const std::string& key, bool must_write);
 
     Prng prng_;
     api::ServerOptions options_{};
