@@ -37,6 +37,13 @@ SessionId created_session(const Outcome& outcome) {
     return queued != nullptr ? queued->session : 0;
 }
 
+Rule rule_for_identity(Rule rule, const std::string& identity) {
+    constexpr std::string_view placeholder = "${identity}";
+    while (rule.is_template && rule.name.find(placeholder) != std::string::npos)
+        rule.name.replace(rule.name.find(placeholder), placeholder.size(), identity);
+    return rule;
+}
+
 }  // namespace
 
 // ---- Identities ---------------------------------------------------------------------------------
@@ -63,7 +70,8 @@ std::optional<AccessModel::Actor> AccessModel::Tables::actor(const std::string& 
     Actor actor{.who = {identity, found->second.id}};
     for (const auto& name : found->second.policies) {
         const Policy& policy = policies.at(name);
-        actor.rules.insert(actor.rules.end(), policy.rules.begin(), policy.rules.end());
+        for (const Rule& rule : policy.rules)
+            actor.rules.push_back(rule_for_identity(rule, identity));
         actor.is_operator = actor.is_operator || policy.is_operator;
     }
     return actor;
@@ -85,6 +93,13 @@ std::optional<AccessModel::Actor> AccessModel::Tables::actor(const Caller& calle
         }
     }
     return actor("anonymous");
+}
+
+bool AccessModel::Tables::has_credentials(const std::string& identity) const {
+    if (identity == "anonymous" || identity == "socket") return true;
+    const auto is_its = [&](const auto& token) { return token.second.made.identity == identity; };
+    return identities.contains(identity) &&
+           (!identities.at(identity).certificates.empty() || std::ranges::any_of(tokens, is_its));
 }
 
 const AccessModel::Tables& AccessModel::tables_at(Revision at) const {
@@ -202,6 +217,10 @@ struct AccessModel::Authoriser {
                (invitation.used_by == 0 || invitation.used_by == add->incarnation);
     }
     bool operator()(const ChangeAccess& command) const {
+        if (std::holds_alternative<SignIn>(command.change) ||
+            std::holds_alternative<RotateToken>(command.change)) {
+            return true;
+        }
         const auto* token = std::get_if<AddToken>(&command.change);
         const bool invites = token != nullptr && !token->invites.empty();
         return invites ? actor.may(Realm::members, verb::write, "") : actor.is_operator;
@@ -268,7 +287,7 @@ void AccessModel::check(const Entry& entry, const Applied& applied) {
         if (!is_denied) record_ownership(entry, applied.outcome);
         const auto* change = std::get_if<ChangeAccess>(&entry.command);
         if (change != nullptr && std::holds_alternative<AccessChanged>(applied.outcome)) {
-            record_change(*change);
+            record_change(entry, std::get<AccessChanged>(applied.outcome));
             check_sessions_ended(*change);
         }
         const bool ages = std::holds_alternative<NoteTokenUses>(entry.command);
@@ -286,11 +305,15 @@ void AccessModel::check(const Entry& entry, const Applied& applied) {
     // Copying the sessions is expensive, and they are needed only while access control is enabled.
     if (tables().identities.empty()) return;
     present_.clear();
-    for (const auto& session : machine_.sessions()) present_[session.first] = true;
+    for (const auto& [id, session] : machine_.sessions()) {
+        present_[id] = true;
+        if (!session->has_ttl()) without_ttl_.insert(id);
+    }
     for (const auto& session : machine_.ending_sessions()) present_[session.first] = false;
 }
 
-void AccessModel::record_change(const ChangeAccess& command) {
+void AccessModel::record_change(const Entry& entry, const AccessChanged& outcome) {
+    const auto& command = std::get<ChangeAccess>(entry.command);
     const Revision now = machine_.applied();
     const bool is_on = !tables().identities.empty();
     Tables& tables = amend();
@@ -324,9 +347,86 @@ void AccessModel::record_change(const ChangeAccess& command) {
                       [&](const auto& token) { return token.second.made.identity == gone->name; });
     } else if (const auto* token = std::get_if<AddToken>(&command.change)) {
         add(*token);
+    } else if (const auto* issuer = std::get_if<SetIssuer>(&command.change)) {
+        record_issuer(issuer->issuer.name, &issuer->issuer);
+    } else if (const auto* removed = std::get_if<RemoveIssuer>(&command.change)) {
+        record_issuer(removed->name, nullptr);
+    } else if (const auto* sign_in = std::get_if<SignIn>(&command.change)) {
+        record_sign_in(*sign_in, outcome);
+    } else if (const auto* rotation = std::get_if<RotateToken>(&command.change)) {
+        expect(entry.caller.by == Caller::By::token, "only a presented token is rotated");
+        record_rotation(*rotation, entry.caller.token);
     } else {
         tables.tokens.erase(std::get<RemoveToken>(command.change).id);
     }
+    revoke_sign_ins_of_new_operators();
+}
+
+// A null `issuer` means that it was removed.
+void AccessModel::record_issuer(const std::string& name, const Issuer* issuer) {
+    Tables& tables = amend();
+    const Issuer before = tables.issuers[name];
+    tables.issuers.erase(name);
+    bool keeps_tokens = false;
+    if (issuer != nullptr) {
+        (tables.issuers[name] = *issuer).revision = machine_.applied();
+        keeps_tokens = before.issuer == issuer->issuer && before.audience == issuer->audience;
+        auto next = issuer->rules.begin();
+        for (const ClaimRule& rule : before.rules) {
+            next = std::find(next, issuer->rules.end(), rule);
+            keeps_tokens = keeps_tokens && next != issuer->rules.end();
+            if (keeps_tokens) ++next;
+        }
+    }
+    if (keeps_tokens) return;
+    std::erase_if(tables.tokens, [&](const auto& token) { return token.second.issuer == name; });
+}
+
+void AccessModel::record_sign_in(const SignIn& change, const AccessChanged& outcome) {
+    const auto actor = tables().actor(change.identity);
+    const auto issuer = tables().issuers.find(change.origin.issuer);
+    expect(issuer != tables().issuers.end() && issuer->second.revision == change.issuer_revision,
+           "a sign-in was verified against the current issuer");
+    expect(actor && (change.may_be_operator || !actor->is_operator),
+           "a name from a claim yields no operator");
+    if (!outcome.created) {
+        const auto token = tables().tokens.find(outcome.token);
+        return expect(token != tables().tokens.end() && token->second.issuer == issuer->first &&
+                          token->second.made.identity == change.identity,
+                      "a repeated sign-in gets a live token of its issuer and identity");
+    }
+    const TimeMs ends_at = machine_.globals().elapsed + issuer->second.token_ttl;
+    amend().tokens[change.id] = {.made = {.id = change.id, .identity = change.identity},
+                                 .ends_at = ends_at,
+                                 .issuer = change.origin.issuer};
+}
+
+void AccessModel::record_rotation(const RotateToken& change, TokenId presented) {
+    auto& tokens = amend().tokens;
+    const TokenRecord old = tokens.at(presented);
+    expect(old.issuer.empty() && old.made.invites.empty(), "only an ordinary token is rotated");
+    TokenRecord successor{.made = old.made, .ends_at = old.ends_at, .replaces = presented};
+    std::erase_if(tokens, [&](const auto& token) {
+        if (token.second.made.identity != old.made.identity) return false;
+        if (token.second.replaces == presented) successor.ends_at = token.second.ends_at;
+        return token.second.replaces == presented || token.first == old.replaces;
+    });
+    const TimeMs grace_ends = machine_.globals().elapsed + change.grace;
+    const bool ends_sooner = old.ends_at != 0 && old.ends_at < grace_ends;
+    tokens[presented] = {.made = old.made, .ends_at = ends_sooner ? old.ends_at : grace_ends};
+    if (change.grace == 0) tokens.erase(presented);
+    tokens[change.id] = successor;
+}
+
+void AccessModel::revoke_sign_ins_of_new_operators() {
+    const Tables& before = tables_at(machine_.applied() - 1);
+    Tables& after = amend();
+    std::erase_if(after.tokens, [&](const auto& token) {
+        if (token.second.issuer.empty()) return false;
+        const auto was = before.actor(token.second.made.identity);
+        const auto is = after.actor(token.second.made.identity);
+        return was && is && !was->is_operator && is->is_operator;
+    });
 }
 
 void AccessModel::record_retry(const Entry& entry, const Outcome& outcome) {
@@ -389,10 +489,13 @@ void AccessModel::record_ownership(const Entry& entry, const Outcome& outcome) {
 }
 
 // A change of access revokes sessions only if it asks for that, and only those of the identities
-// that it affects.
+// that it affects. The exception is a session without a TTL, which ends with its owner's last
+// credential.
 void AccessModel::check_sessions_ended(const ChangeAccess& command) {
     const Tables& before = tables_at(machine_.applied() - 1);
-    const auto* removed = std::get_if<RemoveToken>(&command.change);
+    const bool revokes_tokens = std::holds_alternative<RemoveToken>(command.change) ||
+                                std::holds_alternative<SetIssuer>(command.change) ||
+                                std::holds_alternative<RemoveIssuer>(command.change);
     const auto* set = std::get_if<SetIdentity>(&command.change);
     const auto* policy = std::get_if<SetPolicy>(&command.change);
     for (const auto& [id, lived] : present_) {
@@ -400,12 +503,20 @@ void AccessModel::check_sessions_ended(const ChangeAccess& command) {
         const auto was = before.actor(owner.first);
         if (!lived || !was || was->who != owner) continue;
         const auto is = tables().actor(owner.first);
-        const bool loses_token =
-            removed != nullptr && before.tokens.at(removed->id).made.identity == owner.first;
+        const auto is_lost = [&](const auto& token) {
+            return token.second.made.identity == owner.first &&
+                   !tables().tokens.contains(token.first);
+        };
+        const bool loses_token = revokes_tokens && std::ranges::any_of(before.tokens, is_lost);
+        const bool is_orphaned = machine_.globals().level >= tenant_level &&
+                                 without_ttl_.contains(id) &&
+                                 !tables().has_credentials(owner.first);
         if (machine_.session(id) != nullptr) {
             expect(!command.now || (is && !loses_token), "who is thrown out keeps no session");
+            expect(!is_orphaned, "a session without a TTL ends with its owner's credentials");
             continue;
         }
+        if (is_orphaned) continue;
         const bool has_waited = std::ranges::any_of(
             waits_, [id = id](const auto& wait) { return wait.first.second == id; });
         const bool is_touched = !is || loses_token ||

@@ -54,15 +54,19 @@ private:
         statemachine::AddToken made{};
         statemachine::TimeMs ends_at{};  // This is 0 if the token never expires.
         std::uint64_t used_by{};
+        std::string issuer{};  // Only a sign-in token has this.
+        std::optional<statemachine::TokenId> replaces{};
     };
     struct Tables {
         std::map<std::string, statemachine::Policy> policies{};
         // This is empty while access control is disabled.
         std::map<std::string, statemachine::Identity> identities{};
         std::map<statemachine::TokenId, TokenRecord> tokens{};
+        std::map<std::string, statemachine::Issuer> issuers{};
 
         std::optional<Actor> actor(const statemachine::Caller& caller) const;
         std::optional<Actor> actor(const std::string& identity) const;
+        bool has_credentials(const std::string& identity) const;
     };
     struct Wait {
         statemachine::Caller caller{};
@@ -73,10 +77,16 @@ private:
 
     const Tables& tables_at(statemachine::Revision at) const;
     const Tables& tables() const { return tables_.rbegin()->second; }
-    Tables& amend() { return tables_[machine_.applied()] = Tables(tables()); }
+    Tables& amend() { return tables_.try_emplace(machine_.applied(), tables()).first->second; }
     bool is_allowed(const statemachine::Entry& entry) const;
     std::optional<Principal> owner_of(statemachine::SessionId session) const;
-    void record_change(const statemachine::ChangeAccess& command);
+    void record_change(const statemachine::Entry& entry,
+                       const statemachine::AccessChanged& outcome);
+    void record_issuer(const std::string& name, const statemachine::Issuer* issuer);
+    void record_sign_in(const statemachine::SignIn& change,
+                        const statemachine::AccessChanged& outcome);
+    void record_rotation(const statemachine::RotateToken& change, statemachine::TokenId presented);
+    void revoke_sign_ins_of_new_operators();
     void expire_tokens();
     void record_ownership(const statemachine::Entry& entry, const statemachine::Outcome& outcome);
     void record_retry(const statemachine::Entry& entry, const statemachine::Outcome& outcome);
@@ -91,6 +101,7 @@ private:
     std::map<statemachine::SessionId, Principal> owners_;  // Entries are never removed.
     // This holds the sessions that existed before the command: true if live, false if ending.
     std::map<statemachine::SessionId, bool> present_;
+    std::set<statemachine::SessionId> without_ttl_;  // Entries are never removed.
     std::map<std::pair<std::string, statemachine::SessionId>, Wait> waits_;
     std::map<std::pair<std::string, statemachine::SessionId>, statemachine::Token> held_;
     std::map<std::string, statemachine::SessionId> ephemeral_;

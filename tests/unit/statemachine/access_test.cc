@@ -279,6 +279,23 @@ TEST_F(Access, ExemptsAnOwnerOnlyForWhatItHas) {
     EXPECT_TRUE(is_denied(as(app, ReleaseLock{.name = "any", .session = session})));
 }
 
+TEST_F(Access, RequiresWriteToReleaseAConsulLockButNotToEndItsSession) {
+    driver.run(RaiseLevel{newest_level, driver.machine().globals().epochs.back().number});
+    const Caller app = add_identity("app", {{Realm::config, "k", verb::write}});
+    const SessionId session =
+        std::get<SessionOpened>(as(app, OpenSession{.ttl = 1'000, .consul = ConsulTerms{}}))
+            .session;
+    using Verb = ConsulOperation::Verb;
+    as(app, ConsulTransact{{{.verb = Verb::lock, .key = "k", .session = session}}});
+    ASSERT_EQ(driver.machine().key("k")->marks.holder, session);
+    change(SetPolicy{{"app"}});
+
+    EXPECT_TRUE(is_denied(
+        as(app, ConsulTransact{{{.verb = Verb::unlock, .key = "k", .session = session}}})));
+    EXPECT_EQ(as(app, EndSession{session}), Outcome(SessionEnded{}));
+    EXPECT_EQ(driver.machine().key("k")->marks.holder, 0U);
+}
+
 TEST_F(Access, KeepsAWaitThatWasRepeatedWithTheNextToken) {
     const Caller old = add_identity("app", all_locks), next = token_for("app");
     as(old, acquire(open(old)));

@@ -1,4 +1,4 @@
-// These functions of Chance choose callers and changes of access control (level 3).
+// These functions of Chance choose callers and changes of access control (levels 3 and 8).
 
 #include <array>
 #include <iterator>
@@ -30,6 +30,53 @@ bool is_internal_command(const Command& command) {
     return std::visit(is_own, command);
 }
 
+void add_tenant_limits(Prng& prng, Allowance& allowance) {
+    for (const auto limit :
+         {&Allowance::locks, &Allowance::lock_delays, &Allowance::clients, &Allowance::tokens}) {
+        if (prng.chance(30)) allowance.*limit = prng.between(1, 3);
+    }
+    if (prng.chance(30)) allowance.lock_bytes = prng.between(1, 60);
+}
+
+Issuer random_issuer(Prng& prng) {
+    Issuer issuer{.name = prng.chance(80) ? "platform" : "other",
+                  .issuer = "https://issuer.example",
+                  .audience = prng.chance(90) ? "gavel" : "other",
+                  .keys = "{}"};
+    issuer.token_ttl = static_cast<DurationMs>(prng.between(1'000, 6'000));
+    if (prng.chance(80)) issuer.rules.push_back({{{"sub", "*"}}, "i0"});
+    return issuer;
+}
+
+SignIn random_sign_in(Prng& prng, const AccessState& access) {
+    SignIn change{.id = prng.below(16), .digest = std::string(token_digest_bytes, 'd')};
+    change.identity = 'i' + std::to_string(prng.below(4));
+    change.origin = {.issuer = prng.chance(80) ? "platform" : "other", .subject = "job"};
+    change.origin.jwt_digest.assign(token_digest_bytes, prng.chance(50) ? 'a' : 'b');
+    const auto issuer = access.issuers.find(change.origin.issuer);
+    if (issuer != access.issuers.end() && prng.chance(90))
+        change.issuer_revision = issuer->second->revision;
+    change.may_be_operator = prng.chance(50);
+    return change;
+}
+
+// Adds what level 8 allows to a change, or replaces it with a change of that level.
+void extend_access_change(Prng& prng, const AccessState& access, AccessChange& change) {
+    if (auto* set = std::get_if<SetIdentity>(&change)) {
+        add_tenant_limits(prng, set->identity.allowance);
+    } else if (auto* policy = std::get_if<SetPolicy>(&change)) {
+        if (prng.chance(40)) add_tenant_limits(prng, policy->policy.allowance);
+        if (prng.chance(20))
+            policy->policy.rules.push_back({Realm::config, "${identity}/", verb::write, true});
+    } else if (prng.chance(access.issuers.empty() ? 50 : 10)) {
+        change = SetIssuer{random_issuer(prng)};
+    } else if (prng.chance(3)) {
+        change = RemoveIssuer{"platform"};
+    } else if (prng.chance(30)) {
+        change = random_sign_in(prng, access);
+    }
+}
+
 }  // namespace
 
 void Chance::add_level_3(const Machine& machine, Entry& entry) {
@@ -44,6 +91,13 @@ void Chance::add_level_3(const Machine& machine, Entry& entry) {
     } else if (percent(20)) {
         entry.command = access_change(machine);
         if (percent(85)) entry.caller = at_socket;
+        if (machine.globals().level >= tenant_level)
+            extend_access_change(prng_, *machine.access(),
+                                 std::get<ChangeAccess>(entry.command).change);
+    } else if (machine.globals().level >= tenant_level && percent(3)) {
+        RotateToken rotation{.id = prng_.below(16), .digest = std::string(token_digest_bytes, 'd')};
+        if (percent(70)) rotation.grace = static_cast<DurationMs>(prng_.between(1, 3'000));
+        entry.command = ChangeAccess{std::move(rotation)};
     } else if (percent(6)) {
         NoteTokenUses uses;
         while (percent(40)) uses.tokens.push_back(prng_.below(8));
