@@ -67,6 +67,23 @@ def test_a_token_is_shown_once_is_valid_everywhere_at_once_and_records_its_last_
         assert not [each for each in files if secret in each.read_bytes()]
 
 
+def test_a_rotated_token_works_on_all_members_and_the_old_one_expires_after_its_grace(run: Run) -> None:
+    with AccessCluster(run) as cluster:
+        cluster.deny_by_default()
+        old = cluster.enrol('app', ALL_KEYS, tokens=1)
+        lost = Caller(old.member, old.at(cluster.members[1]).call('POST', 'access/rotate')['token'])
+        stream = old.watch('prefix=')
+        began = time.monotonic()
+        new = Caller(old.member, old.call('POST', 'access/rotate', {'grace': '1s'})['token'])
+        for member in cluster.members:
+            assert [each.at(member).ask('GET', 'config').status for each in (new, lost)] == [200, 401]
+        assert next_event(stream)['reason'] == 'unauthenticated'
+        assert time.monotonic() - began > 0.9
+        listed, = cluster.root.call('GET', 'access/tokens')['tokens']
+        assert (listed['id'], listed['replaces']) == (new.token_id, old.token_id)
+        assert 'expires_in' not in listed
+
+
 def test_limits_apply_to_one_identity_and_never_to_a_keep_alive_or_a_release(run: Run) -> None:
     with AccessCluster(run) as cluster:
         cluster.deny_by_default()
