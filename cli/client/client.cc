@@ -1,9 +1,9 @@
 #include "cli/client/client.h"
 
 #include <poll.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <nlohmann/json.hpp>
 
 #include "base/invariant.h"
 #include "cli/client/credentials.h"

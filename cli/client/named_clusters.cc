@@ -196,6 +196,7 @@ std::optional<Complaint> add_named_cluster(const std::string& file, const std::s
     } catch (const toml::parse_error&) {
         return Complaint{"cannot add [clusters." + name + "] to " + file + "; add it manually"};
     }
+    fs::create_directories(fs::path(file).parent_path(), ignored);
     auto written = AtomicFile::make(file);
     if (!written) return written.error();
     if (auto failed = written->write(text.str())) return failed;

@@ -226,6 +226,6 @@ def test_members_of_0_2_0_serve_the_old_commands_and_the_new_ones_ask_for_an_upg
                      'sudo identity usage app', 'sudo policy set app --limit rate=1',
                      'sudo policy set app --config ${identity}/=read'):
             assert 'upgrade' in cluster.gavel(line, 125), line
-        assert 'unknown limit' in cluster.gavel('sudo identity set app --limit locks=1', 125)
+        assert 'malformed-body: locks' in cluster.gavel('sudo identity set app --limit locks=1', 125)
         assert (cluster.folder / 'token').read_text() == token
         assert 'config b=read' in cluster.gavel('sudo policy ls')

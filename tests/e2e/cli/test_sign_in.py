@@ -7,6 +7,7 @@ from contextlib import contextmanager
 
 import pytest
 
+from e2e.consul.agents import ConsulCluster
 from support.access import ALL_KEYS, ALL_LOCKS, AccessCluster
 from support.asking import await_that
 from support.jwt import JwtIssuer
@@ -83,7 +84,7 @@ def test_an_issuers_keys_rotate_without_a_change_to_its_other_settings(run: Run)
         cluster.gavel('--jwt-file next ls')
         assert len(cluster.gavel('sudo token ls -o value').split()) == 2
         assert cluster.gavel('sudo issuer ls').splitlines()[1].split() == [
-            'ci', issuer.issuer, 'gavel', '2', '20m', 'app:sub=work*']
+            'ci', issuer.issuer, 'gavel', '2', '1200s', 'app:sub=work*']
         assert cluster.gavel('sudo issuer set ci --file -', typed=cluster.gavel('sudo issuer get ci'))
 
         cluster.gavel('sudo issuer set ci --rule ${/pod/team}')
@@ -115,7 +116,7 @@ def test_a_holder_keeps_its_lock_and_a_waiter_its_place_across_expiries(run: Run
             shown = cluster.root.call('GET', 'locks/a')
             return {part: [each['session'] for each in shown[part]] for part in ('holders', 'queue')}
 
-        with running(cluster, 'lock', 'a', '--', 'cat') as holder:
+        with running(cluster, 'lock', 'a', '--ttl', '6s', '--', 'cat') as holder:
             await_that('the lock is held', lambda: lock()['holders'])
             with running(cluster, 'lock', 'a', '--', 'echo', 'granted') as waiter:
                 await_that('the waiter is queued', lambda: lock()['queue'])
@@ -151,6 +152,22 @@ def test_watch_wait_and_top_continue_across_expiries(run: Run) -> None:
             assert wait.communicate(timeout=60) == ('', '') and wait.returncode == 0
         top.unread = b''
         top.expect('leader')
+
+
+def test_a_holder_and_a_watch_renew_their_tokens_after_the_leader_has_failed(run: Run) -> None:
+    with ConsulCluster(run) as cluster:
+        register_issuer(cluster, '3s')
+        cluster.root.call('PUT', 'config/n', 0)
+        with (running(cluster, 'lock', 'a', '--', 'sh', '-c', 'echo; exec cat') as holder,
+              running(cluster, 'watch', 'n', '--snapshot', '--count', '2', '-o', 'value') as watch):
+            assert holder.stdout and holder.stdout.readline()
+            assert watch.stdout and watch.stdout.readline() == '0\n'
+            cluster.lose_leader()
+            await_expiries(cluster, 2)
+            cluster.root.call('PUT', 'config/n', 1)
+            assert watch.communicate(timeout=60)[0] == '1\n'
+            holder.communicate(timeout=60)
+            assert holder.returncode == 0
 
 
 def test_a_watch_exits_when_its_jwt_can_no_longer_sign_in(run: Run) -> None:
