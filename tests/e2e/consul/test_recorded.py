@@ -12,6 +12,7 @@ EXAMPLES = ROOT.parent / 'shared/examples/consul'
 # The keys are the numbers of the cases. docs/consul.md lists each difference.
 DIFFERENCES = {
     22: 'the 404 of an unknown path has a body',
+    29: 'the 404 of an unknown path has a body',
     262: 'indexes begin high, so 99999999 is not ahead of them',
     344: 'the catalog stores no external node',
     345: 'the catalog has nothing to deregister'}
