@@ -10,8 +10,6 @@ import (
 const (
 	longestRetryPause = 5 * time.Second
 	shortestWait      = 250 * time.Millisecond
-	// A request that gets 401 after this long was accepted at first, and has outlived its token.
-	promptRejection = 400 * time.Millisecond
 )
 
 // A sender sends a request to one member.
@@ -56,28 +54,31 @@ func (s *signIn) longestWait() time.Duration {
 	return shorter(longer(s.token.lifetime/8, shortestWait), longestWait)
 }
 
-// attempt sends the request with a token, and once more with a new one after a 401.
+// attempt sends the request with a token, and once more with a new one after a 401. A second 401 is final only if the
+// cluster has issued the same token again. Another token may have expired or been revoked while the request was open.
 func (s *signIn) attempt(ctx context.Context, send sender, r *request, limit time.Duration) (*response, error) {
-	for isRepeat := false; ; isRepeat = true {
+	for rejected := ""; ; {
 		began := time.Now()
 		token, err := s.current(ctx, send, shorter(limit, usualAttempt))
 		if err != nil {
 			return nil, err
 		}
 		r.header.Set("Authorization", "Bearer "+token.text)
-		sent := time.Now()
-		got, err := send(ctx, r, longer(limit-sent.Sub(began), limit/2))
+		got, err := send(ctx, r, longer(limit-time.Since(began), limit/2))
 		refusal := asError(err)
-		if refusal.Status != 401 || (isRepeat && time.Since(sent) < promptRejection) {
+		if refusal.Status != 401 || token.text == rejected {
 			return got, err
 		}
 		s.mutex.Lock()
-		token.isRejected = true
+		if s.token.text == token.text {
+			s.token.isRejected = true
+		}
 		s.mutex.Unlock()
-		if isRepeat {
+		if rejected != "" {
 			refusal.kind = ErrUnavailable
 			return got, refusal
 		}
+		rejected = token.text
 	}
 }
 

@@ -19,8 +19,6 @@ import {unlessAborted, withDeadline} from './waiting.js';
 // These are fractions of a token's lifetime. The last third has room for two queued requests.
 const RENEWAL_DUE = 2 / 3, RETRY_PAUSE = 1 / 16, QUEUED_REQUEST = 1 / 8;
 const LONGEST_RETRY_PAUSE = 5000, SHORTEST_WAIT = 250;
-// A request that gets 401 after this long was accepted at first, and has outlived its token.
-const PROMPT_REJECTION = 400;
 /** @type {Record<string, number>} */
 const UNITS = {ms: 1, s: 1000, m: 60_000, h: 3_600_000};
 
@@ -51,23 +49,23 @@ export class SignIn {
     }
 
     /**
-     * Sends the request with a token, and once more with a new one after a 401. The caller must check `signal` after
-     * an error.
+     * Sends the request with a token, and once more with a new one after a 401. A second 401 is final only if the
+     * cluster has issued the same token again. Another token may have expired or been revoked while the request was open.
+     * The caller must check `signal` after an error.
      * @param {Send} send @param {Request} request @param {number} limit @param {AbortSignal} [signal]
      */
     async attempt(send, request, limit, signal) {
-        for (let isRepeat = false; ; isRepeat = true) {
+        for (let rejected = ''; ;) {
             const began = performance.now();
             const token = await this.#current(send, Math.min(limit, ATTEMPT), signal);
             request.headers.Authorization = `Bearer ${token.text}`;
-            const sent = performance.now();
             try {
-                return await send(request, Math.max(limit - (sent - began), limit / 2));
+                return await send(request, Math.max(limit - (performance.now() - began), limit / 2));
             } catch (error) {
-                if (!(error instanceof GavelError) || error.status !== 401) throw error;
-                if (isRepeat && performance.now() - sent < PROMPT_REJECTION) throw error;
-                token.isRejected = true;
-                if (isRepeat) throw new Unavailable(error.code, error.detail, error.status, error.problem);
+                if (!(error instanceof GavelError) || error.status !== 401 || token.text === rejected) throw error;
+                if (this.#settings.issued?.text === token.text) this.#settings.issued.isRejected = true;
+                if (rejected) throw new Unavailable(error.code, error.detail, error.status, error.problem);
+                rejected = token.text;
             }
         }
     }

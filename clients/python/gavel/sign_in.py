@@ -21,8 +21,6 @@ Send = Callable[[Request, float, Stop], Awaitable[Answer]]
 # These are fractions of a token's lifetime. The last third has room for two queued requests.
 RENEWAL_DUE, RETRY_PAUSE, QUEUED_REQUEST = 2 / 3, 1 / 16, 1 / 8
 LONGEST_RETRY_PAUSE, SHORTEST_WAIT = 5.0, 0.25
-# A request that gets 401 after this long was accepted at first, and has outlived its token.
-PROMPT_REJECTION = 0.4
 _UNITS = {'ms': 0.001, 's': 1, 'm': 60, 'h': 3600}
 
 
@@ -58,38 +56,45 @@ class SignIn:
         return min(max(lifetime * QUEUED_REQUEST, SHORTEST_WAIT), LONGEST_WAIT)
 
     async def attempt(self, send: Send, request: Request, limit: float, stop: Stop) -> Answer:
-        """Sends the request with a token, and once more with a new one after a 401."""
-        is_repeat = False
+        """Sends the request with a token, and once more with a new one after a 401.
+
+        A second 401 is final only if the cluster has issued the same token again. Another token may have
+        expired or been revoked while the request was open."""
+        rejected = None
         while True:
             began = time.monotonic()
             token = await self._current(send, min(limit, ATTEMPT), stop)
             request.headers['Authorization'] = f'Bearer {token.text}'
-            sent = time.monotonic()
             try:
-                return await send(request, max(limit - (sent - began), limit / 2), stop)
+                return await send(request, max(limit - (time.monotonic() - began), limit / 2), stop)
             except GavelError as error:
-                if error.status != 401 or (is_repeat and time.monotonic() - sent < PROMPT_REJECTION):
+                if error.status != 401 or token.text == rejected:
                     raise
-                token.is_rejected = True
-                if is_repeat:
+                if (latest := self._token) and latest.text == token.text:
+                    latest.is_rejected = True
+                if rejected:
                     raise Unavailable(error.code, error.detail, error.status, error.problem) from None
-            is_repeat = True
+            rejected = token.text
 
     def _usable(self) -> _Token | None:
         token = self._token
         return token if token and token.is_usable() else None
 
+    def _fresh(self, jwt: str) -> _Token | None:
+        token = self._usable()
+        return token if token and token.jwt == jwt and token.requested.age() < token.due else None
+
     async def _current(self, send: Send, limit: float, stop: Stop) -> _Token:
         end = time.monotonic() + limit
         while True:
-            jwt, token = self._credentials.jwt(), self._usable()
-            if token and token.jwt == jwt and token.requested.age() < token.due:
+            if token := self._fresh(jwt := self._credentials.jwt()):
                 return token
             running, own = self._running.get(), Future[GavelError | None]()
             failure = None
             try:
                 if (other := running.setdefault(0, own)) is own:
-                    return await self._renew(send, jwt, limit, stop)
+                    # Another thread may just have finished its exchange.
+                    return self._fresh(jwt) or await self._renew(send, jwt, limit, stop)
             except GavelError as error:
                 failure = None if isinstance(error, Cancelled) else error
                 raise
@@ -97,7 +102,7 @@ class SignIn:
                 if running.get(0) is own:
                     del running[0]
                     own.set_result(failure)
-            if token:
+            if token := self._usable():
                 return token
             try:
                 failure = await stop.result(other, end - time.monotonic())

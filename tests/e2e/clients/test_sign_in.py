@@ -2,6 +2,7 @@
 import functools
 import json
 import re
+import resource
 import signal
 import time
 from collections.abc import Callable
@@ -147,6 +148,23 @@ def test_locks_waits_watches_and_caches_outlive_several_tokens(setup: SharedSetu
 
 
 @with_access_control
+def test_many_waiters_keep_their_places_and_share_the_renewals(setup: SharedSetup) -> None:
+    workload, name = Workload(setup, SHORT_TTL), f'{setup.prefix}deploy'
+    driver = workload.driver()
+    # With this limit, only eight waiters of AsyncGavel keep a request open.
+    resource.prlimit(driver.process.pid, resource.RLIMIT_NOFILE, (64, 64))
+    workload.call('PUT', f'locks/{name}', {'session': workload.cluster.root.open_session()})
+    for number in range(11):
+        driver.send('hold', str(number), names=[name], ttl=6)
+    await_that('all wait', lambda: setup.lock(name)['queue_length'] == 11)
+    queue, token = setup.await_queue(11, name), workload.used_tokens()[-1]
+    await_that('their token has expired', lambda: workload.has_expired(token))
+    assert [each['session'] for each in setup.lock(name)['queue']] == queue
+    # JavaScript renews on two threads.
+    assert len(workload.sign_ins()) <= 2 * len(workload.used_tokens()) + 2
+
+
+@with_access_control
 def test_a_revoked_token_is_replaced_until_its_issuer_is_removed(setup: SharedSetup) -> None:
     workload = Workload(setup)
     driver = workload.driver()
@@ -201,6 +219,17 @@ def test_a_request_succeeds_although_the_renewal_gets_no_response(setup: SharedS
     assert 'error' not in workload.put(driver) and not driver.has('done', 'renewing')
     assert 'error' not in driver.take('done', 'renewing')
     assert 'error' not in workload.put(driver) and len(workload.sign_ins()) == 2
+
+
+@with_access_control
+def test_a_watch_outlives_tokens_that_are_shorter_than_its_polls(setup: SharedSetup) -> None:
+    workload = Workload(setup, '1s')
+    driver = workload.driver()
+    driver.send('watch', 'watch', prefix=setup.prefix)
+    driver.take('revision', 'watch')
+    await_that('four tokens are used', lambda: len(workload.used_tokens()) >= 4 or driver.events)
+    revision = setup.write({f'{setup.prefix}key': ''})
+    assert driver.take('revision', 'watch')['number'] == revision
 
 
 def expect_prompt_error(ask: Callable[[], dict], code: str, *words: str) -> str:
