@@ -4,7 +4,7 @@
 import {getIfAllowed, orNull} from './api.js';
 import {byId, h} from './dom.js';
 import {lockColumns} from './locks.js';
-import {holdersOf, link, missingPermission, name, partialNotice, subtitle, title} from './parts.js';
+import {abbreviate, holdersOf, link, missingPermission, name, partialNotice, subtitle, title} from './parts.js';
 import {hrefTo} from './places.js';
 import {focusHeading, redraw, refresh} from './signals.js';
 import {sortableList} from './sorting.js';
@@ -139,7 +139,7 @@ export const findView = {
         const [locks, keys] = await Promise.all([search(lockSource, place.name), search(keySource, place.name)]);
         return {locks, keys, time: now()};
     },
-    draw: (place, {locks, keys, time}) => [title('Search results for ', name(place.name)),
+    draw: (place, {locks, keys, time}) => [title('Search results for ', name(abbreviate(place.name))),
         h('p', {class: 'below'}, `Results as of ${formatTime(time)}. `, h('button', {class: 'plain', onclick: refresh}, 'Search again')),
         resultSection(place, lockSource, locks), resultSection(place, keySource, keys)],
 };

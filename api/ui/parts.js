@@ -32,7 +32,7 @@ export const breadcrumb = (kind, text) => h('nav', {class: 'path', 'aria-label':
 export function nameTitle(fullName, hrefFor) {
     const parts = fullName.replace(/\/$/, '').split('/');
     const folders = parts.slice(0, -1).map((part, i) => [h('a', {class: 'name', href: hrefFor(`${parts.slice(0, i + 1).join('/')}/`)}, part), '/']);
-    return h('h1', {tabindex: -1, class: 'name'}, folders, h('b', {class: 'name'}, parts.at(-1)), fullName.endsWith('/') && '/');
+    return h('h1', {tabindex: -1, class: abbreviate(fullName) === fullName ? 'name' : 'name long'}, folders, h('b', {class: 'name'}, parts.at(-1)), fullName.endsWith('/') && '/');
 }
 
 /** @param {string} text @param {Child} [button] */
