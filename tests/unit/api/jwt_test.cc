@@ -303,7 +303,7 @@ TEST_F(IssuerDocuments, KeepOnlyWhatVerificationNeedsAndSurviveARoundTrip) {
     const std::string written = writer.take();
 
     EXPECT_EQ(Json::parse(written),
-              document({key}, {{"name", "ci"}, {"token_ttl", "15m"}, {"revision", 0}}));
+              document({key}, {{"name", "ci"}, {"token_ttl", "900s"}, {"revision", 0}}));
     EXPECT_EQ(parse_issuer("ci", written).value(), *state.issuers.at("ci"));
 }
 

@@ -70,7 +70,7 @@ TEST_F(SigningIn, ReturnsAWorkingTokenWhateverTheOtherHeadersSay) {
 
     ASSERT_EQ(call->status(), 200U);
     EXPECT_EQ(call->field("Cache-Control"), "no-store");
-    EXPECT_EQ(call->json().at("expires_in"), "15m");
+    EXPECT_EQ(call->json().at("expires_in"), "900s");
     EXPECT_FALSE(desk.gateway.submissions.back().idempotency);
     EXPECT_EQ(identity_of(bearer(call)), "app");
 }
@@ -84,7 +84,7 @@ TEST_F(SigningIn, AnswersARepeatWithTheSameTokenAndItsRemainingTimeWithoutAWrite
     const Json again = exchange(jwt)->json();
 
     EXPECT_EQ(again.at("token"), first.at("token"));
-    EXPECT_EQ(again.at("expires_in"), "14m");
+    EXPECT_EQ(again.at("expires_in"), "840s");
     EXPECT_EQ(writes(), before);
     EXPECT_FALSE(desk.gateway.reads.back().stale);
 }

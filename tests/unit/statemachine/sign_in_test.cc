@@ -94,6 +94,7 @@ TEST_F(TokenRegistry, IssuesATokenToACallerWithoutRightsUntilTheIssuersTtl) {
 }
 
 TEST_F(TokenRegistry, ReturnsTheSameTokenForAJwtWhileMoreThanHalfItsLifetimeIsLeft) {
+    change(SetIdentity{{"app", {"locks"}, {}, {.tokens = 3}}});
     const TokenId first = token_of(sign_in('a'));
     pass(token_ttl / 2 - 1);
     EXPECT_EQ(sign_in('a'), Outcome(AccessChanged{.token = first}));
