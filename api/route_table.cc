@@ -180,7 +180,8 @@ constexpr std::array rows{
     Route(post, "/v1/access/tokens", create_token, operators_only, issues_token).with_body(),
     Route(remove, "/v1/access/tokens/{id}", revoke_token, operators_only, consumes::write)
         .with_parameters(at_once),
-    Route(post, "/v1/access/invitations", invite_member, writes_members, issues_token).with_body(),
+    Route(post, "/v1/access/invitations", invite_member, writes_members, consumes::write)
+        .with_body(),
     Route(post, "/v1/access/rotate", rotate_token, any_caller, issues_token).with_body(),
     Route(post, "/v1/access/sign-in", sign_in, public_access, issues_token).with_body(),
     Route(get, "/v1/access/issuers", list_issuers, operators_only, consumes::nothing)

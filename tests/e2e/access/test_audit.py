@@ -10,6 +10,7 @@ import pytest
 
 from support.access import ALL_KEYS, AccessCluster, Caller
 from support.asking import await_that
+from support.jwt import JwtIssuer
 from support.run import Run
 
 
@@ -45,6 +46,31 @@ def test_audit_records_name_the_identity_and_the_action_and_hold_no_secret(run: 
         kept = file.read_text() + ''.join(each.log() for each in cluster.members)
         assert 'event=refusal' in cluster.members[1].log() and 'the-value' not in kept
         assert app.token.split('_')[2] not in kept + said.decode()
+
+
+def test_a_sign_in_and_the_requests_after_it_are_audited_with_issuer_and_subject(run: Run) -> None:
+    with AccessCluster(run, size=1) as cluster:
+        file = cluster.folder / 'audit'
+        cluster.members[0].options += [f'--audit-file={file}', '--audit-writes=true']
+        cluster.deny_by_default()
+        app = cluster.enrol('app', ALL_KEYS)
+        issuer = JwtIssuer(cluster.folder)
+        cluster.root.call('PUT', 'access/issuers/ci', issuer.document('app'))
+        jwt, foreign = issuer.mint({'sub': 'job-7'}), issuer.mint({'aud': 'other'})
+
+        made = Caller(app.member, 'expired').call('POST', 'access/sign-in', {'jwt': jwt}, X_Request_Id='in')
+        Caller(app.member, made['token']).call('PUT', 'config/a', 1, X_Request_Id='wrote')
+        cluster.anonymous.ask('POST', 'access/sign-in', {'jwt': foreign}, X_Request_Id='refused')
+        app.call('POST', 'access/rotate', X_Request_Id='rotated')
+
+        signed_in, wrote, refused, rotated = (
+            line_of(file, each) for each in ('in', 'wrote', 'refused', 'rotated'))
+        assert [signed_in[each] for each in ('event', 'identity', 'issuer', 'subject')] == [
+            'sign-in', 'app', 'ci', 'job-7']
+        assert wrote['proof'] == f'token {made["id"]} (issuer ci, subject job-7)'
+        assert (refused['event'], refused['status'], rotated['event']) == ('refusal', 401, 'operator')
+        for secret in jwt.split('.')[2], foreign.split('.')[2], made['token'].split('_')[2]:
+            assert secret not in file.read_text()
 
 
 def test_an_unwritable_audit_log_raises_an_alarm_and_stops_writes_if_it_is_required(run: Run) -> None:

@@ -678,19 +678,26 @@ void see_access(Rounds& rounds) {
     full.change_access(statemachine::EnableAccess{});
     rounds.see(full, M::put, "/v1/access/policies/p", "{}");
     rounds.see(full, M::put, "/v1/access/identities/i", "{}");
+    full.gateway.raise_level();
     rounds.see(full, M::put, "/v1/access/issuers/i", testing::issuer_body("i"));
 }
 
-void see_rotation_and_sign_in(Rounds& rounds) {
+void see_tokens_and_limits(Rounds& rounds) {
     using M = Method;
     Desk desk({}, {}, {testing::a_member(1)});
     desk.change_access(statemachine::EnableAccess{});
-    const auto admin = desk.enrol("admin", {.is_operator = true}, {.tokens = 1});
+    const auto admin = desk.enrol("admin", {.is_operator = true}, {.idempotency_keys = 1, .tokens = 1});
     desk.put("/v1/access/issuers/ci", testing::issuer_body("admin"), {admin});
     rounds.see(desk, M::post, "/v1/access/sign-in", testing::sign_in_body("job"));
     rounds.see(desk, M::post, "/v1/access/sign-in", R"({"jwt":"a.b.c"})");
     for (int attempt = 0; attempt < 2; ++attempt)
         rounds.see(desk, M::post, "/v1/access/rotate", "", {admin, {"idempotency-key", "k"}});
+    rounds.see(desk, M::post, "/v1/access/rotate", "{}", {admin, {"idempotency-key", "k"}});
+    rounds.see(desk, M::post, "/v1/access/tokens", R"({"identity":"admin"})", {admin});
+    for (const char* key : {"a", "b", "c"})
+        rounds.see(desk, M::remove, "/v1/history?key=a", "", {admin, {"idempotency-key", key}});
+    desk.gateway.failure = core::Failure{core::Failure::Kind::timed_out};
+    rounds.see(desk, M::post, "/v1/access/rotate", "", {admin});
 }
 
 TEST(OpenApi, HasEachStatusThatComesUpAndNoOther) {
@@ -708,7 +715,7 @@ TEST(OpenApi, HasEachStatusThatComesUpAndNoOther) {
     see_members(rounds);
     see_callers(rounds);
     see_access(rounds);
-    see_rotation_and_sign_in(rounds);
+    see_tokens_and_limits(rounds);
 
     for (std::size_t i = 0; i < routes().size(); ++i) {
         const auto& route = routes()[i];

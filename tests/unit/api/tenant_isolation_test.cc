@@ -69,6 +69,16 @@ public:
                R"({"ID":"db","Name":"hidden","Check":{"TTL":"1m"}})", true);
     }
 
+    // Sends a request of the owner, which must succeed.
+    nlohmann::json set_up(Method method, const std::string& target, const std::string& body = "",
+                          bool speaks_consul = false) {
+        desk.speaks_consul = speaks_consul;
+        const auto call = desk.ask(method, expand(target), expand(body),
+                                   {{"authorization", "Bearer " + tokens_.at("owner")}});
+        EXPECT_THAT(call->status(), ::testing::AnyOf(200U, 201U)) << target;
+        return call->answer.value().content().empty() ? nlohmann::json() : call->json();
+    }
+
     // An empty caller is anonymous.
     std::shared_ptr<testing::FakeCall> ask(const TenantRequest& request, const std::string& caller,
                                            std::vector<Header> headers = {}) {
@@ -155,15 +165,6 @@ private:
         return text;
     }
 
-    nlohmann::json set_up(Method method, const std::string& target, const std::string& body = "",
-                          bool speaks_consul = false) {
-        desk.speaks_consul = speaks_consul;
-        const auto call = desk.ask(method, expand(target), expand(body),
-                                   {{"authorization", "Bearer " + tokens_.at("owner")}});
-        EXPECT_THAT(call->status(), ::testing::AnyOf(200U, 201U)) << target;
-        return call->answer.value().content().empty() ? nlohmann::json() : call->json();
-    }
-
     std::map<std::string, std::string> tokens_{};
     std::vector<std::shared_ptr<testing::FakeCall>> calls_{};  // Their clients stay connected.
     int requests_ = 0;
@@ -181,46 +182,55 @@ std::string everything_sent(const testing::FakeCall& call) {
            std::string(call.answer->content()) + call.stream;
 }
 
-// Sends each request as a caller without rights on it, to a member with the owner's data and to one
-// without. The caller learns nothing if it cannot tell them apart.
-void expect_to_learn_nothing(const std::string& caller, bool may_know_revision) {
-    SharedMember full, empty;
-    full.populate();
-    empty.names = full.names;
-    if (may_know_revision)
-        empty.desk.gateway.skip_slots(full.desk.gateway.applied() - empty.desk.gateway.applied());
-    for (const TenantRequest& request : testing::tenant_requests()) {
-        if (request.body == "@jwt") continue;  // A valid JWT is a credential.
-        SCOPED_TRACE(request_line(request));
-        const auto with_data = full.ask(request, caller);
-        const auto without = empty.ask(request, caller);
-        // These contain random secrets.
-        if (request.target == "/v1/access/rotate" && with_data->status() == 201) continue;
-        if (request.route->right.mode != RouteRight::Mode::releases) {
-            EXPECT_EQ(everything_sent(*with_data), everything_sent(*without));
-            continue;
-        }
-        // An owner needs no right to release, so a session's ID shows whether it exists.
-        EXPECT_GE(with_data->status(), 400U);
-        EXPECT_THAT(everything_sent(*with_data), ::testing::Not(::testing::HasSubstr("hidden")));
-        const auto behind = full.desk.gateway.applied() -
-                            std::min(full.desk.gateway.applied(), empty.desk.gateway.applied());
-        if (may_know_revision) empty.desk.gateway.skip_slots(behind);
-        full.desk.gateway.skip_slots(
-            empty.desk.gateway.applied() -
-            std::min(full.desk.gateway.applied(), empty.desk.gateway.applied()));
+// Any identity may know the cluster's revision, and when any key or session last changed.
+void align_revisions(SharedMember& one, SharedMember& other) {
+    const auto latest = std::max(one.desk.gateway.applied(), other.desk.gateway.applied());
+    for (SharedMember* member : {&one, &other}) {
+        member->desk.gateway.skip_slots(latest - member->desk.gateway.applied());
+        member->set_up(Method::put, "/v1/config/elsewhere", "1");
+        member->set_up(Method::put, "/v1/session/create", "", true);
     }
 }
 
-TEST(TenantIsolation, AnAnonymousCallerLearnsNothing) { expect_to_learn_nothing("", false); }
+// An owner needs no right to use its session, so any caller can tell whether a session ID exists.
+bool may_reveal_that_a_session_exists(const Route& route) {
+    return route.right.mode == RouteRight::Mode::releases || route.path == "/v1/sessions/";
+}
+
+// Sends each request as a caller without rights on it, to a member with the owner's data and to one
+// without. The caller learns nothing if it cannot tell them apart.
+void expect_to_learn_nothing(const std::string& caller) {
+    SharedMember full, empty;
+    full.populate();
+    empty.names = full.names;
+    if (!caller.empty()) align_revisions(full, empty);
+    for (const TenantRequest& request : testing::tenant_requests()) {
+        if (request.body == "@jwt") continue;  // A valid JWT is a credential.
+        SCOPED_TRACE(request_line(request));
+
+        const auto with_data = full.ask(request, caller);
+        const auto without = empty.ask(request, caller);
+
+        if (may_reveal_that_a_session_exists(*request.route)) {
+            EXPECT_GE(with_data->status(), 400U);
+            EXPECT_THAT(everything_sent(*with_data),
+                        ::testing::Not(::testing::HasSubstr("hidden")));
+            if (!caller.empty()) align_revisions(full, empty);
+        } else if (request.target == "/v1/access/rotate") {
+            EXPECT_EQ(with_data->status(), without->status());  // The new token is random.
+        } else {
+            EXPECT_EQ(everything_sent(*with_data), everything_sent(*without));
+        }
+    }
+}
+
+TEST(TenantIsolation, AnAnonymousCallerLearnsNothing) { expect_to_learn_nothing(""); }
 
 TEST(TenantIsolation, AnIdentityWithoutRightsLearnsOnlyTheRevision) {
-    expect_to_learn_nothing("nobody", true);
+    expect_to_learn_nothing("nobody");
 }
 
-TEST(TenantIsolation, ANeighbourLearnsOnlyTheRevision) {
-    expect_to_learn_nothing("neighbour", true);
-}
+TEST(TenantIsolation, ANeighbourLearnsOnlyTheRevision) { expect_to_learn_nothing("neighbour"); }
 
 TEST(TenantIsolation, ACallerWithoutRightsHoldsNothing) {
     SharedMember member;
