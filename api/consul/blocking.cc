@@ -137,6 +137,8 @@ private:
             // Session IDs derive from revisions, so such a caller must not learn one.
             if (state.access()->is_on() && has_no_access(rights.get()))
                 return {.index = no_access_index, .responder = query_.read_result(state)};
+            if (!rights->allows(query_.needed_to_wait))
+                indexes = {no_access_index, no_access_index};
             indexes = {std::max(indexes.reported, rights->revision()),
                        std::max(indexes.changed, rights->revision())};
         }

@@ -28,7 +28,8 @@ using Responder = std::function<void(const CallPtr& call, const ResponseSink& si
 
 // Describes one blocking query. Its functions run on the core thread.
 struct BlockingQuery {
-    // A caller without this permission can read nothing of the result, so it may not wait for it.
+    // A caller without this permission can read nothing of the result, so it may not wait for it,
+    // and its index does not follow the result.
     statemachine::Permission needed_to_wait{};
     // These changes can affect the result. If the filter has no names, the state is polled four
     // times a second.

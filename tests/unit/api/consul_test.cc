@@ -168,6 +168,19 @@ TEST_F(ConsulApiAfterNarrowing, LetsACallerWaitOnlyForWhatItMayRead) {
     }
 }
 
+TEST_F(ConsulApiAfterNarrowing, KeepsTheIndexStillForACallerWhoMayReadNothingOfAList) {
+    const Header ann =
+        enrol("ann", {.rules = {{statemachine::Realm::config, "a/", statemachine::verb::read}}});
+    for (const char* target : {"/v1/kv/b/?recurse", "/v1/session/list"}) {
+        const std::string before = get(target, {ann})->field("X-Consul-Index");
+
+        put("/v1/kv/b/c", target, {admin});
+        put("/v1/session/create", "", {admin});
+
+        EXPECT_EQ(get(target, {ann})->field("X-Consul-Index"), before) << target;
+    }
+}
+
 TEST_F(ConsulApiAfterNarrowing, EndsAWaitWhenItsCallerLosesThePermission) {
     const Header ann =
         enrol("ann", {.rules = {{statemachine::Realm::config, "a/", statemachine::verb::read}}});
