@@ -21,3 +21,21 @@ def test_keys_and_prefixes_may_have_2048_bytes(setup: SharedSetup) -> None:
     assert [each['key'] for each in driver.read()['entries']] == keys
     assert driver.ask('delete', key=keys[0])['existed']
     assert driver.ask('put', key=f'{keys[0]}x', value='')['error'] == 'bad-name'
+
+
+@at_one_member
+def test_a_list_of_the_longest_names_continues_over_several_pages(setup: SharedSetup) -> None:
+    prefix = 'é' * 1022
+    keys = [f'{prefix}{number:04}' for number in range(501)]
+
+    def write() -> None:
+        for at in range(0, len(keys), 50):
+            setup.write(dict.fromkeys(keys[at:at + 50], ''))
+
+    setup.together(write)
+    driver = setup.driver()
+    sent = driver.faults.script()
+    listed = driver.ask('entries', prefix=prefix)
+    assert 'error' not in listed, listed['message']
+    assert [each['key'] for each in listed['entries']] == keys
+    assert len(sent) > 1
