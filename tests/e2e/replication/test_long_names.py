@@ -50,6 +50,7 @@ def test_long_names_survive_a_leader_kill_a_snapshot_a_restart_and_both_recoveri
 
         def expect_names() -> None:
             cluster.start()
+            cluster.written.pop('whole', None)  # Each check writes this key, also after the backup.
             cluster.expect_healthy()
             for member in cluster.members:
                 found = listed(member, 'config?prefix=deep/&limit=100', 'items')
