@@ -16,7 +16,7 @@ struct JwsKey {
     JwsKeyType type{};
     std::string first{};   // This is "n" of an RSA key, and "x" of any other.
     std::string second{};  // This is "e" of an RSA key, and "y" of an ECDSA key.
-    auto operator<=>(const JwsKey&) const = default;
+    bool operator==(const JwsKey&) const = default;
 };
 
 // Takes the parameters "kty" and "crv" of a key. Returns nothing if the type is not supported.

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <charconv>
-#include <map>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "api/access/documents.h"
 #include "api/signin/claim_rules.h"
@@ -38,14 +38,17 @@ private:
     }
 
     bool is_signed_with(const tls::JwsKey& key) {
-        if (const auto known = results_.find(key); known != results_.end()) return known->second;
+        for (const auto& [tried, is_valid] : results_) {
+            if (tried == key) return is_valid;
+        }
         if (results_.size() == signature_checks_max) return false;
         const auto message = std::string_view(jwt_.text).substr(0, jwt_.text.rfind('.'));
-        return results_[key] = tls::verify_jws(key, jwt_.algorithm, message, jwt_.signature);
+        results_.emplace_back(key, tls::verify_jws(key, jwt_.algorithm, message, jwt_.signature));
+        return results_.back().second;
     }
 
     const Jwt& jwt_;
-    std::map<tls::JwsKey, bool> results_;
+    std::vector<std::pair<tls::JwsKey, bool>> results_;
 };
 
 bool has_audience(const JsonFields& claims, std::string_view audience) {

@@ -24,7 +24,7 @@ struct TokenIndexKey {
     IdentityId identity{};  // An invitation has invited_id.
     std::uint64_t jwt{};    // This is a hash of SignInOrigin::jwt_digest, or 0 without an origin.
     TokenId token{};
-    auto operator<=>(const TokenIndexKey&) const = default;
+    auto operator<=>(const TokenIndexKey&) const = default;  // NOLINT(modernize-use-nullptr)
 };
 
 // Holds the identities, policies and tokens as of one revision. AccessRegistry publishes it as an
