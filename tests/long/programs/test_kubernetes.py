@@ -1,13 +1,16 @@
 """Service account tokens from a real kube-apiserver sign in, as docs/sign-in.md describes."""
 import contextlib
 import json
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
+from e2e.consul.agents import output_of
 from long.programs.kubernetes import ApiServer
-from support.access import AccessCluster
+from support.access import AccessCluster, socket_of
+from support.checkout import ROOT
 from support.namespaces import LOOPBACK
 from support.run import Run
 
@@ -16,17 +19,21 @@ pytestmark = pytest.mark.namespace(LOOPBACK)
 DENIED = 117  # This is an exit code of gavel.
 
 
+def follow_manual(cluster: AccessCluster, heading: str) -> None:
+    """Types the administrator's commands from the first example of this section."""
+    section = (ROOT / 'docs/sign-in.md').read_text().split(f'\n## {heading}\n')[1]
+    example = section.split('```')[1].replace('\\\n', '')
+    environment = {**cluster.environment(), 'GAVEL_ENDPOINTS': f'unix:{socket_of(cluster.members[0])}'}
+    for command in re.findall(r'^\$ (gavel (?!--jwt-file).*)', example, re.M):
+        output_of(['sh', '-c', command], cwd=cluster.folder, env=environment)
+
+
 @contextlib.contextmanager
-def trusting_kubernetes(run: Run, rule: str) -> Iterator[tuple[AccessCluster, ApiServer]]:
+def trusting_kubernetes(run: Run) -> Iterator[tuple[AccessCluster, ApiServer]]:
     with AccessCluster(run) as cluster, (server := ApiServer(cluster.folder)).running():
         cluster.deny_by_default()
-        cluster.gavel('sudo policy set apps --config apps/${identity}/=read,write')
         (cluster.folder / 'jwks.json').write_bytes(server.ask('GET', '/openid/v1/jwks').body)
-        issuer = server.call('GET', '/.well-known/openid-configuration')['issuer']
-        for identity in 'payments', 'team-search':
-            cluster.gavel(f'sudo identity set {identity} --policy apps')
-        cluster.gavel(f'sudo issuer set kubernetes --issuer {issuer} --audience gavel --keys jwks.json '
-                      f'--rule {rule}')
+        follow_manual(cluster, 'Kubernetes service accounts')
         yield cluster, server
 
 
@@ -41,7 +48,7 @@ def expect_refused(cluster: AccessCluster, jwt_file: Path, reason: str) -> None:
 
 
 def test_a_service_account_signs_in_only_from_its_namespace_and_for_this_audience(run: Run) -> None:
-    with trusting_kubernetes(run, 'payments:sub=system:serviceaccount:payments:*') as (cluster, server):
+    with trusting_kubernetes(run) as (cluster, server):
         for namespace in 'payments', 'payments-test':
             server.create_namespace(namespace, 'app')
         jwt_file = server.token_file('payments', 'app')
@@ -53,14 +60,14 @@ def test_a_service_account_signs_in_only_from_its_namespace_and_for_this_audienc
         expect_refused(cluster, server.token_file('payments', 'app', None), 'audience')
         expect_refused(cluster, server.token_file('payments-test', 'app'), 'rule')
 
-        token, = json.loads(cluster.gavel('sudo token ls -o json'))['tokens']
+        token, = json.loads(cluster.gavel('sudo token ls -o json'))
         assert (token['identity'], token['issuer'], token['subject']) == (
             'payments', 'kubernetes', 'system:serviceaccount:payments:app')
 
 
 def test_one_rule_maps_each_namespace_to_its_own_identity(run: Run) -> None:
-    rule = 'team-${/kubernetes.io/namespace}:/kubernetes.io/serviceaccount/name=app'
-    with trusting_kubernetes(run, rule) as (cluster, server):
+    with trusting_kubernetes(run) as (cluster, server):
+        follow_manual(cluster, 'Map claims to identities')
         server.create_namespace('search', 'app', 'debugger')
         server.create_namespace('unknown', 'app')
         jwt_file = server.token_file('search', 'app')
