@@ -11,7 +11,8 @@ from .context import OLD_CLUSTER_TIME, Context
 from .errors import GavelError, LockTimeout, Unavailable
 from .hold import Hold, LockOptions
 from .lease import TTL, Lease, open_by_acquire, open_lease
-from .members import ATTEMPT, PATIENCE, Request, as_final, with_json
+from .members import PATIENCE, as_final
+from .request import ATTEMPT, Request, with_json
 from .scheduling import Stop
 from .waiters import Waiter
 

@@ -11,7 +11,7 @@ from urllib.parse import quote
 from .errors import LockLost, Unavailable
 from .lease import LOST, Lease
 from .loss import Loss, OnLost, validate_on_lost
-from .members import Request
+from .request import Request
 from .scheduling import Stop
 from .session import Session
 

@@ -5,7 +5,7 @@ from urllib.parse import quote
 
 from .config import Contender, LockInfo
 from .context import Context
-from .members import Request
+from .request import Request
 from .scheduling import Stop
 
 

@@ -14,7 +14,8 @@ from .connection import Answer
 from .context import Context
 from .errors import GavelError
 from .hold import Hold
-from .members import PATIENCE, Request, with_json
+from .members import PATIENCE
+from .request import Request, with_json
 from .scheduling import Stop
 
 Parts = Sequence[Mapping[str, Any]]

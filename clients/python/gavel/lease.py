@@ -17,7 +17,7 @@ from .connection import Answer
 from .context import Context
 from .errors import Cancelled, GavelError, SessionLost
 from .loss import Loss, OnLost, validate_on_lost
-from .members import ATTEMPT, Request, with_json
+from .request import ATTEMPT, Request, with_json
 from .scheduling import Stop, keeper, watchdog
 
 # These fractions of the TTL are measured from when the last confirmed keep-alive was sent.

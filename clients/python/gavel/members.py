@@ -1,52 +1,22 @@
 """Presents the cluster as one server: any member can serve a request, so a failed one goes to the next."""
 import contextlib
-import json
-import math
 import ssl
 import time
-from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from .connection import LONGEST_WAIT, Answer, Connection, Limits, Pool, encode_request
 from .credentials import Credentials
 from .endpoints import Endpoint
 from .errors import Cancelled, Conflict, GavelError, LockLost, Unavailable
 from .processes import PerProcess
+from .request import ATTEMPT, Request
 from .scheduling import Stop
+from .sign_in import SignIn
 from .slots import Slots, share_of_files
 
-if TYPE_CHECKING:
-    from .sign_in import SignIn
-
 PATIENCE = 15.0
-ATTEMPT = 5.0
-CONNECT = 2.0
 _RETRYABLE = {408, 429, 502, 503, 504}
 _KINDS = {'precondition-failed': Conflict, 'stale-token': LockLost}
-
-
-@dataclass
-class Request:
-    method: str
-    target: str
-    body: bytes | None = None
-    headers: dict[str, str] = field(default_factory=dict)
-    deadline: float = math.inf  # At this monotonic time, even a response that makes progress is abandoned.
-    connect_limit: float = CONNECT
-    # If cancelled, the request is withdrawn at the same member. A withdrawal through another member could
-    # overtake it.
-    is_taken_back: bool = False
-    # The client abandons this request early, so the lack of a response says nothing about the member.
-    is_brief: bool = False
-    member: int | None = None  # This member gets the next attempt. It is the one that responded last.
-    attempts: int = 0  # This many attempts may have reached a member.
-    rejections: int = 0  # This many attempts certainly were not executed.
-    took: float = 0  # This is the duration of the attempt that got a response.
-    revision: int = 0  # This is the Gavel-Revision of the latest response.
-
-
-def with_json(method: str, target: str, document: object) -> Request:
-    return Request(method, target, json.dumps(document).encode(), {'Content-Type': 'application/json'})
 
 
 def is_timeout(failure: GavelError) -> bool:
@@ -72,7 +42,7 @@ def as_final(failure: GavelError) -> GavelError:
 class Members:
     """Sends requests to the members. It is thread-safe, because each request has its own connection."""
 
-    def __init__(self, endpoints: list[Endpoint], credentials: Credentials, sign_in: 'SignIn | None',
+    def __init__(self, endpoints: list[Endpoint], credentials: Credentials, sign_in: SignIn | None,
                  share: int) -> None:
         """The short requests of a Loop get the fraction 1/`share` of the limit on open files."""
         self.endpoints, self._credentials, self._sign_in = endpoints, credentials, sign_in

@@ -9,7 +9,8 @@ from .clock import Stamp
 from .connection import Answer
 from .context import Context
 from .errors import GavelError, Unavailable
-from .members import Request, as_final, is_timeout, more_informative
+from .members import as_final, is_timeout, more_informative
+from .request import Request
 from .scheduling import Stop
 
 OnContact = Callable[[bool, GavelError | None], object]

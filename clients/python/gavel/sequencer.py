@@ -9,7 +9,8 @@ from dataclasses import dataclass, field
 from .clock import Clock, Stamp
 from .connection import Answer
 from .errors import GavelError, Unavailable
-from .members import ATTEMPT, PATIENCE, Members, Request
+from .members import PATIENCE, Members
+from .request import ATTEMPT, Request
 from .scheduling import Stop
 
 # This limits one attempt to learn the outcome of an abandoned write. There is time for two.

@@ -12,8 +12,8 @@ from .clock import Clock, Stamp
 from .connection import LONGEST_WAIT, Answer
 from .credentials import Credentials
 from .errors import Cancelled, GavelError, Unavailable
-from .members import ATTEMPT, Request, with_json
 from .processes import PerProcess
+from .request import ATTEMPT, Request, with_json
 from .scheduling import Stop
 
 # This sends a request to one member, with a limit in seconds.

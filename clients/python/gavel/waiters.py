@@ -13,7 +13,8 @@ from collections.abc import Iterator
 
 from .connection import Answer
 from .errors import Unavailable
-from .members import ATTEMPT, Members, Request
+from .members import Members
+from .request import ATTEMPT, Request
 from .scheduling import Stop, is_on_loop
 from .slots import Slots, share_of_files
 

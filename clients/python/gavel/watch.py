@@ -9,8 +9,9 @@ from .config import Change, Reset, Revision, entry_of
 from .context import OLD_CLUSTER_TIME, Context
 from .errors import GavelError
 from .keys import entry_from, key_target, page_request
-from .members import PATIENCE, Request
+from .members import PATIENCE
 from .polling import OnContact, Poller, Reply
+from .request import Request
 from .scheduling import Stop
 
 POLL = 1.5
