@@ -13,7 +13,6 @@
 #include "statemachine/access_enforcer.h"
 #include "statemachine/clocks.h"
 #include "statemachine/consul/dry_run.h"
-#include "statemachine/consul/held_keys.h"
 #include "statemachine/consul/key_delays.h"
 #include "statemachine/deduplication/deduplication.h"
 #include "statemachine/deduplication/requests.h"
@@ -55,6 +54,18 @@ std::vector<std::string> first_names(const std::map<std::string_view, std::uint6
         names.emplace_back(name);
     }
     return names;
+}
+
+void add_held_key_charges(UsageLedger& usage, const Sessions& sessions, const Keys& keys) {
+    for (const auto* table : {&sessions.all(), &sessions.ending()}) {
+        for (const auto& [id, session] : *table) {
+            if (!session->consul) continue;
+            for (const std::string_view name : keys.names_of(id)) {
+                const auto key = keys.find(name);
+                if (key->marks.holder == id) usage.add(charge_of(*session, *key));
+            }
+        }
+    }
 }
 
 }  // namespace

@@ -6,8 +6,6 @@
 
 namespace gavel::statemachine {
 
-class Keys;
-
 // Moves the charge of a key that is held as a Consul lock. Keys calls this for every change; null
 // means that the key does not exist.
 inline void count_held_key(Step& step, const Sessions& sessions, const Ptr<KeyValue>& before,
@@ -18,7 +16,5 @@ inline void count_held_key(Step& step, const Sessions& sessions, const Ptr<KeyVa
     if (old_holder != 0) step.usage->remove(charge_of(sessions.at(old_holder), *before));
     if (new_holder != 0) step.usage->add(charge_of(sessions.at(new_holder), *after));
 }
-
-void add_held_key_charges(UsageLedger& usage, const Sessions& sessions, const Keys& keys);
 
 }  // namespace gavel::statemachine
