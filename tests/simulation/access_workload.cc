@@ -2,6 +2,7 @@
 
 #include <array>
 #include <chrono>
+#include <iterator>
 
 #include "statemachine/access/access_state.h"
 #include "tests/simulation/failure.h"
@@ -45,7 +46,8 @@ void AccessWorkload::act(Member& member) {
     const auto& tables = *member.core().machine().access();
     if (!tables.is_on()) return submit(member, ChangeAccess{EnableAccess{}}, at_socket);
     has_tenant_level_ = member.core().machine().globals().level >= tenant_level;
-    if (has_tenant_level_ && prng_.chance(12)) return act_on_credentials(member, tables);
+    tables_ = member.core().machine().access();
+    if (has_tenant_level_ && prng_.chance(15)) return act_on_credentials(member);
     if (prng_.chance(tables.tokens.size() < 3 ? 70 : 15)) {
         const ChangeAccess command = change();
         return submit(member, command, prng_.chance(90) ? at_socket : random_caller());
@@ -61,14 +63,14 @@ void AccessWorkload::act(Member& member) {
     submit(member, work(session), caller);
 }
 
-void AccessWorkload::act_on_credentials(Member& member, const AccessState& tables) {
+void AccessWorkload::act_on_credentials(Member& member) {
     const std::uint64_t dice = prng_.below(100);
-    if (tables.issuers.empty() || dice < 15) {
+    if (tables_->issuers.empty() || dice < 15) {
         const ChangeAccess command{.change = issuer_change(), .now = prng_.chance(30)};
         return submit(member, command, {.by = Caller::By::socket});
     }
-    if (dice < 55) return submit(member, ChangeAccess{sign_in(tables)}, {});
-    const Caller caller{.by = Caller::By::token, .token = token_id()};
+    if (dice < 55) return submit(member, ChangeAccess{sign_in()}, {});
+    const Caller caller = token_holder();
     if (dice < 75) {
         return submit(member, OpenSession{.name = "endless", .consul = ConsulTerms{}}, caller);
     }
@@ -88,8 +90,8 @@ AccessChange AccessWorkload::issuer_change() {
                       .token_ttl = static_cast<DurationMs>(prng_.between(1'000, longest_ttl_ms))}};
 }
 
-SignIn AccessWorkload::sign_in(const AccessState& tables) {
-    const Issuer& issuer = *tables.issuers.begin()->second;
+SignIn AccessWorkload::sign_in() {
+    const Issuer& issuer = *tables_->issuers.begin()->second;
     const std::string who = name("g", 3);
     std::string jwt_digest = name(who.c_str(), 2);
     jwt_digest.resize(token_digest_bytes, 'j');
@@ -117,6 +119,15 @@ Allowance AccessWorkload::allowance() {
 
 TokenId AccessWorkload::token_id() { return prng_.below(has_tenant_level_ ? 8 : 5); }
 
+// A caller reaches its limits only if its token is usually valid.
+Caller AccessWorkload::token_holder() {
+    const auto& tokens = tables_->tokens;
+    if (!has_tenant_level_ || tokens.empty() || prng_.chance(15))
+        return {.by = Caller::By::token, .token = token_id()};
+    const auto which = static_cast<std::ptrdiff_t>(prng_.below(tokens.size()));
+    return {.by = Caller::By::token, .token = std::next(tokens.begin(), which)->first};
+}
+
 // No key is sent twice, because a token's ID may belong to another identity by then.
 std::optional<IdempotencyKey> AccessWorkload::idempotency_key(const Member& member) {
     if (!has_tenant_level_ || prng_.chance(40)) return std::nullopt;
@@ -138,7 +149,7 @@ Caller AccessWorkload::random_caller() {
         if (prng_.chance(50)) caller.names.push_back(name("cn:g", 3));
         return caller;
     }
-    return prng_.chance(10) ? Caller{} : Caller{.by = Caller::By::token, .token = token_id()};
+    return prng_.chance(10) ? Caller{} : token_holder();
 }
 
 ChangeAccess AccessWorkload::change() {

@@ -29,12 +29,13 @@ public:
 
 private:
     void act(Member& member);
-    void act_on_credentials(Member& member, const statemachine::AccessState& tables);
+    void act_on_credentials(Member& member);
     statemachine::ChangeAccess change();
     statemachine::AccessChange issuer_change();
-    statemachine::SignIn sign_in(const statemachine::AccessState& tables);
+    statemachine::SignIn sign_in();
     statemachine::Allowance allowance();
     statemachine::TokenId token_id();
+    statemachine::Caller token_holder();
     std::optional<statemachine::IdempotencyKey> idempotency_key(const Member& member);
     void remove_owners_of_endless_sessions();
     statemachine::Command work(statemachine::SessionId session);
@@ -47,7 +48,9 @@ private:
 
     World& world_;
     Prng prng_;
-    bool has_tenant_level_{};  // This describes the member that is asked.
+    // These two describe the member that is asked.
+    bool has_tenant_level_{};
+    statemachine::Ptr<statemachine::AccessState> tables_;
     std::uint64_t keys_sent_{};
     // This holds the most recent sessions.
     std::deque<std::pair<statemachine::SessionId, statemachine::Caller>> sessions_;

@@ -83,6 +83,12 @@ private:
         const auto* changed = std::get_if<statemachine::AccessChanged>(&applied.outcome);
         if (change != nullptr && !change->now && changed != nullptr && changed->sessions_ended > 0)
             reached_.count("session ended with its owner's last credential");
+        if (change != nullptr && changed != nullptr) {
+            if (std::holds_alternative<statemachine::SignIn>(change->change))
+                reached_.count("workload signed in");
+            if (std::holds_alternative<statemachine::RotateToken>(change->change))
+                reached_.count("token rotated");
+        }
         for (const auto& event : applied.events) {
             const auto* put = std::get_if<statemachine::KeyPutEvent>(&event.body);
             if (put != nullptr && put->value->key.size() > statemachine::name_bytes_max)
