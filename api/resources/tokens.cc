@@ -8,6 +8,7 @@
 #include "api/resources/access_change.h"
 #include "api/resources/resources.h"
 #include "api/resources/token_clock.h"
+#include "api/write/deduplication.h"
 #include "api/write/write.h"
 #include "base/duration.h"
 #include "base/exhaustive.h"
@@ -123,6 +124,7 @@ void create_token(const CallPtr& call) {
 
 void rotate_token(const CallPtr& call) {
     using statemachine::AccessRefused;
+    if (const auto problem = validate_idempotency_key(*call)) return respond(call, *problem);
     const auto grace = parse_rotation_grace(call->request.body);
     if (!grace) return respond(call, grace.error());
     const auto access_state = call->services.gateway.access();
