@@ -22,7 +22,7 @@ AHEAD = '`?min_revision=N` waits until this member has executed N'
 FAR = 1000000
 WRITES = 'Any member answers any request.'
 NEW = '201 for a new key, 200 for an old one.'
-NAMES = '1 to 400 bytes of UTF-8 in segments separated by `/`, none of them empty, `.` or `..`'
+NAMES = '1 to 2048 bytes of UTF-8 in segments separated by `/`, none of them empty, `.` or `..`'
 IS_JSON = 'under a JSON type (`application/json`, `…+json`) it must be JSON'
 ONCE = 'A write whose outcome is not known says so; a compare-and-set compares with the present value'
 

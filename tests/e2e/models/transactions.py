@@ -3,7 +3,7 @@ import base64
 import re
 from typing import Any
 
-from e2e.models.client import Client, Request, path, same
+from e2e.models.client import Answer, Client, Request, expect, path, same
 from e2e.models.ephemeral import EphemeralKeys
 from e2e.models.key_history import KeyHistory
 from e2e.models.keys import GUARD, Done
@@ -16,6 +16,7 @@ ROLLBACK = ('Value and content type come back as a new version; keys that were d
 DRY_RUN = '`dry_run=true` is refused as the rollback would be'
 TRANSACTION = 'if all conditions hold, what stands in `then` is done, else what stands in `else`'
 IN_ORDER = 'They are done in order, and a get sees what those before it did.'
+ONLY_READS = 'A transaction without puts and deletes is a linearizable read'
 REPEAT = 'The first outcome is replicated and kept for 24 hours'
 REUSED = 'under that key get it again, another request gets 422 `idempotency-key-reused`'
 BODY_LEVELS_MAX = 32
@@ -135,11 +136,13 @@ class ManyKeys(EphemeralKeys, KeyHistory):
                           for step in steps]
         if not (conditions or branches['then'] or branches['else']):
             return
-        answer = self.write('POST', '/v1/transactions', guard | about, render(body).encode())
+        only_reads = all('get' in step for steps in branches.values() for step in steps)
+        send = self.send if only_reads else self.write
+        answer = send('POST', '/v1/transactions', guard | about, render(body).encode())
         if not live:
             return self.refusal(answer, 409, 'stale-token', GUARD, token=self.token)
         failed = next((i for i, (_, holds) in enumerate(conditions) if not holds), None)
-        new = self.changed(answer, TRANSACTION)
+        new = self.read_at(answer) if only_reads else self.changed(answer, TRANSACTION)
         same((failed is None, failed), (answer.json['succeeded'], answer.json.get('failed')),
              '`failed` is the first condition that did not hold, counted from 0')
         steps = branches['then' if failed is None else 'else']
@@ -149,6 +152,14 @@ class ManyKeys(EphemeralKeys, KeyHistory):
         self.store.newest = new
         for step, got, raw in zip(steps, answer.json['results'], raws):
             self.do(step, got, raw, new, by, deleted)
+
+    def read_at(self, answer: Answer) -> int:
+        """Checks that a read-only transaction saw all earlier writes, and returns its revision."""
+        same(200, answer.status, ONLY_READS)
+        revision = int(answer.json['revision'])
+        expect(revision >= self.newest, f'a revision of {self.newest} or more', revision, ONLY_READS)
+        self.newest = revision
+        return revision
 
     def do(self, step: dict[str, Any], got: Any, raw: Any, new: int, by: tuple[str, str],
            deleted: set[str]) -> None:

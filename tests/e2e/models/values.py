@@ -135,6 +135,6 @@ def names_below(root: str) -> list[str]:
 
 
 def bad_names(root: str) -> list[str]:
-    full = root + 'z' * (400 - len(root))
+    full = root + 'z' * (2048 - len(root))
     return [full + 'z', root + 'a//b', root + './a', root + 'a/..', root + 'a/', root + '\x1f',
             root + '\x7f', root + '\x80', root + '\x9f']
