@@ -9,7 +9,7 @@ from .credentials import Credentials
 from .endpoints import Endpoint
 from .errors import Cancelled, Conflict, GavelError, LockLost, Unavailable
 from .processes import PerProcess
-from .request import ATTEMPT, Request
+from .request import ATTEMPT, CONNECT, Request
 from .scheduling import Stop
 from .sign_in import SignIn
 from .slots import Slots, share_of_files
