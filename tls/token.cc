@@ -11,6 +11,7 @@
 #include <cerrno>
 #include <memory>
 #include <system_error>
+#include <utility>
 
 #include "base/descriptor.h"
 #include "base/hex.h"
@@ -21,6 +22,7 @@ namespace gavel::tls {
 namespace {
 
 constexpr std::string_view token_prefix = "gavel_";
+constexpr std::string_view hidden_secret = "[secret]";
 constexpr std::size_t id_digits = 16;
 constexpr std::size_t secret_digits_min = 32;
 constexpr std::size_t secret_digits_max = 128;
@@ -176,7 +178,6 @@ Result<std::string, ConfigError> read_token_file(const std::string& option,
 }
 
 std::string redact_secrets(std::string text) {
-    constexpr std::string_view hidden = "[secret]";
     for (auto at = text.find_first_of("gG%"); at != std::string::npos;
          at = text.find_first_of("gG%", at + 1)) {
         EncodedReader reader(text, at);
@@ -184,9 +185,29 @@ std::string redact_secrets(std::string text) {
             continue;
         }
         const std::size_t secret = reader.at();
-        if (reader.take_digits() > 0) text.replace(secret, reader.at() - secret, hidden);
+        if (reader.take_digits() > 0) text.replace(secret, reader.at() - secret, hidden_secret);
     }
     return text;
+}
+
+std::string redact_for_log(std::string text) {
+    // The header and the claims are JSON objects, whose start has this form in base64url.
+    constexpr std::string_view object_start = "eyJ";
+    const auto end_of_part = [&text](std::size_t at) {
+        constexpr std::string_view digits =
+            "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+        return std::min(text.find_first_not_of(digits, at), text.size());
+    };
+    for (auto at = text.find(object_start); at != std::string::npos;
+         at = text.find(object_start, at)) {
+        at = end_of_part(at);
+        if (text.compare(at, 1, ".") != 0 || text.compare(at + 1, 3, object_start) != 0) continue;
+        const std::size_t dot = end_of_part(at + 1);
+        if (text.compare(dot, 1, ".") != 0) continue;
+        const std::size_t size = end_of_part(dot + 1) - dot - 1;
+        if (size > 0) text.replace(dot + 1, size, hidden_secret);
+    }
+    return redact_secrets(std::move(text));
 }
 
 }  // namespace gavel::tls

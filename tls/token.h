@@ -48,5 +48,8 @@ Result<std::string, ConfigError> read_token(int file, const std::string& source,
 
 // Replaces the secret of each token with "[secret]", even if the token is percent-encoded.
 std::string redact_secrets(std::string text);
+// Does the same, and also replaces the signature of each JWT. Responses do not use this, because
+// they may return stored data that has this form.
+std::string redact_for_log(std::string text);
 
 }  // namespace gavel::tls

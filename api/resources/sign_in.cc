@@ -41,12 +41,14 @@ public:
                              state.globals().level};
             },
             [self = shared_from_this()](const CallPtr& call, const State& state, std::uint64_t) {
-                call->services.mailbox.in_turn(verification_cost,
-                                               [self, state] { self->verify(state); });
+                const auto late = Clock::now() + call->services.options.request_timeout / 2;
+                call->services.mailbox.in_turn(
+                    verification_cost, [self, state, late] { self->take_turn(state, late); });
             });
     }
 
 private:
+    using Clock = std::chrono::steady_clock;
     using Reason = statemachine::AccessRefused::Reason;
     struct State {
         TokenClock tokens{};
@@ -58,6 +60,15 @@ private:
     static constexpr std::size_t verification_cost = 128 << 10;
     static constexpr unsigned attempts_max = 4;
 
+    // Without these checks, clients that send a JWT and disconnect would grow the queue without
+    // bound.
+    void take_turn(const State& state, Clock::time_point late) {
+        if (call_->is_gone()) return;
+        if (Clock::now() < late) return verify(state);
+        respond(call_,
+                {ProblemCode::overloaded, "too many sign-ins are in progress; nothing was done"});
+    }
+
     void verify(const State& state) {
         const statemachine::AccessState& access_state = *state.tokens.access_state;
         if (state.level < statemachine::tenant_level)
@@ -65,7 +76,12 @@ private:
         if (!access_state.is_on())
             return respond(call_, problem_of(statemachine::AccessRefused{Reason::off}));
         auto verified = signin::verify_jwt(jwt_, access_state, call_->services.gateway.time());
-        if (!verified) return reject_jwt(call_, describe(verified.error()));
+        if (!verified) {
+            // Claims without a valid signature must not enter the audit log.
+            if (verified.error() > signin::JwtFault::unverified)
+                call_->auth.subject = jwt_.subject + " from " + jwt_.issuer;
+            return reject_jwt(call_, describe(verified.error()));
+        }
 
         change_ = *std::move(verified);
         change_.id = tls::make_token_id();

@@ -98,7 +98,7 @@ Result<statemachine::SignIn, JwtFault> check_jwt_claims(const Jwt& jwt, const Js
         if (check_access_name(*identity)) return JwtFault::invalid_identity;
         return statemachine::SignIn{.identity = *std::move(identity),
                                     .origin = {.issuer = issuer.name,
-                                               .subject = std::string(text_field(claims, "sub")),
+                                               .subject = jwt.subject,
                                                .jwt_digest = tls::digest_jwt(jwt.text)},
                                     .issuer_revision = issuer.revision,
                                     .may_be_operator = !takes_identity_from_claim(rule)};
@@ -162,6 +162,7 @@ Result<Jwt, JwtFault> parse_jwt(std::string_view text) {
                .algorithm = std::string(text_field(*header, "alg")),
                .key_id = std::string(text_field(*header, "kid")),
                .issuer = std::string(text_field(*claims, "iss")),
+               .subject = std::string(text_field(*claims, "sub")),
                .claims = *claims_text,
                .signature = *signature};
 }

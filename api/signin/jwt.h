@@ -42,6 +42,7 @@ struct Jwt {
     std::string algorithm{};
     std::string key_id{};
     std::string issuer{};
+    std::string subject{};
     std::string claims{};  // This is a valid JSON object.
     std::string signature{};
 };

@@ -34,7 +34,7 @@ ConfigError audit_open_error(const std::string& path, int code) {
 
 // The text is truncated after redaction, because part of a secret could otherwise remain.
 std::string audit_text(std::string_view text) {
-    std::string shown = tls::redact_secrets(std::string(text));
+    std::string shown = tls::redact_for_log(std::string(text));
     if (shown.size() > audit_text_bytes_max)
         shown.replace(audit_text_bytes_max, std::string::npos, "...");
     return shown;

@@ -191,7 +191,7 @@ std::optional<Format> format_from(std::string_view name) {
 void write_at(Level at, const Event& event, Fields fields) {
     if (at < lowest.load(std::memory_order_relaxed)) return;
     // A field may quote whatever a client sent.
-    for (Field& field : fields) field.value = tls::redact_secrets(std::move(field.value));
+    for (Field& field : fields) field.value = tls::redact_for_log(std::move(field.value));
     fields.emplace_back("event", event.name);
     writer().take({std::chrono::system_clock::now(), at, event.message, fields});
 }

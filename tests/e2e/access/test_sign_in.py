@@ -51,6 +51,7 @@ def test_a_jwt_gets_one_token_on_all_members_that_is_audited_and_never_stored(ru
             assert caller.ask('GET', 'config/apps/search/a').status == 403
         refused = exchange(cluster.members[0], expired)
         assert (refused.status, refused.json()['code']) == (401, 'invalid-jwt')
+        assert cluster.root.ask('PUT', f'config/a?jwt={jwt}', 1).status == 400
         listed, = cluster.root.call('GET', 'access/tokens')['tokens']
         assert (listed['id'], listed['issuer'], listed['subject']) == (callers[0].token_id, 'ci', 'job-7')
 

@@ -121,6 +121,28 @@ TEST_F(SigningIn, WritesNothingForARefusal) {
     EXPECT_EQ(writes(), before);
 }
 
+TEST_F(SigningIn, SkipsARequestWhoseClientHasLeftOrWhoseTurnComesTooLate) {
+    const std::size_t before = writes();
+    const auto abandoned = send(mint());
+    abandoned->gone = true;
+    desk.take_mail();
+    EXPECT_EQ(abandoned->status(), 0U);
+
+    desk.options.request_timeout = {};
+    EXPECT_EQ(exchange(mint())->code(), "overloaded");
+    EXPECT_EQ(writes(), before);
+}
+
+TEST_F(SigningIn, AuditsTheSubjectOfARejectedJwtOnlyIfItsSignatureIsValid) {
+    const auto audited_subject = [this](const JwtSigner& key) {
+        const std::string claims = R"({"iss": "https://ci", "aud": "other", "sub": "job"})";
+        return exchange(key.sign("ES256", R"({"alg":"ES256"})", claims))->auth.subject;
+    };
+
+    EXPECT_EQ(audited_subject(signer), "job from https://ci");
+    EXPECT_EQ(audited_subject(JwtSigner("P-256")), "");
+}
+
 TEST_F(SigningIn, DoesNotQuoteAMalformedBody) {
     const std::string jwt = mint();
     for (const std::string& body : {jwt, Json{{jwt, ""}}.dump(), Json{{"jwt", 1}}.dump()}) {
@@ -162,6 +184,13 @@ TEST(SignInSecret, DependsOnTheIdAndCannotBeDerivedFromTheStoredDigest) {
     EXPECT_EQ(secret(1, jwt), secret(1, jwt));
     EXPECT_NE(secret(1, jwt), secret(2, jwt));
     EXPECT_NE(secret(1, jwt), secret(1, tls::digest_jwt(jwt)));
+}
+
+TEST(SignInSecret, IsRedactedForTheLog) {
+    EXPECT_EQ(tls::redact_for_log("?a=eyJh.eyJp.c-2_&b=eyJh.eyJp.x"),
+              "?a=eyJh.eyJp.[secret]&b=eyJh.eyJp.[secret]");
+    for (const char* other : {"eyJ", "eyJ.", "eyJ.eyJ", "eyJ.eyJ.", "keyJar.tar.gz"})
+        EXPECT_EQ(tls::redact_for_log(other), other);
 }
 
 using RotatingAToken = SigningIn;
