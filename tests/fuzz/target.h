@@ -26,6 +26,7 @@ Target frames_target();
 Target http_request_target();
 Target journal_target();
 Target json_target();
+Target jwt_target();
 Target messages_target();
 Target pattern_target();
 Target rows_target();
