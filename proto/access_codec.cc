@@ -59,7 +59,8 @@ void put_into(const Identity& from, schema::Identity& to) {
 
 void put_into(const Issuer& from, schema::Issuer& to) {
     static_assert(fields_of<Issuer> == 7);
-    static_assert(fields_of<ClaimRule> == 2 && fields_of<ClaimPattern> == 2);
+    static_assert(fields_of<ClaimRule> == 2);
+    static_assert(fields_of<ClaimPattern> == 2);
     to.set_name(from.name);
     to.set_issuer(from.issuer);
     to.set_audience(from.audience);
@@ -216,7 +217,8 @@ Identity take(schema::Identity& from, Check& check) {
 }
 
 ClaimRule take(schema::Issuer::ClaimRule& from, Check& check) {
-    static_assert(fields_of<ClaimRule> == 2 && fields_of<ClaimPattern> == 2);
+    static_assert(fields_of<ClaimRule> == 2);
+    static_assert(fields_of<ClaimPattern> == 2);
     ClaimRule rule{.identity = check.text(from.mutable_identity(), issuer_text_bytes_max)};
     check.that(std::cmp_less_equal(from.claims_size(), claims_per_rule_max));
     for (auto& claim : *from.mutable_claims()) {

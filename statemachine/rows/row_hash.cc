@@ -267,7 +267,8 @@ struct Fields {
 
     void add(const Issuer& issuer) {
         static_assert(fields_of<Issuer> == 7);
-        static_assert(fields_of<ClaimRule> == 2 && fields_of<ClaimPattern> == 2);
+        static_assert(fields_of<ClaimRule> == 2);
+        static_assert(fields_of<ClaimPattern> == 2);
         digest.text(issuer.name).text(issuer.issuer).text(issuer.audience).text(issuer.keys);
         digest.number(issuer.rules.size());
         for (const ClaimRule& rule : issuer.rules) {
