@@ -1,5 +1,6 @@
 """Long key names, tenant limits and sign-in are refused until the upgrade is finalised, and then work."""
 import signal
+import subprocess
 
 from e2e.storage.helpers import has_full_disk, has_migrated
 from e2e.upgrades.usage import await_level, call, change_binary, expect_one_state, finalise_upgrade, start
@@ -97,3 +98,7 @@ def test_tenant_limits_and_sign_in_need_the_finalised_upgrade(run: Run) -> None:
                 Caller(member, token).call('PUT', 'config/apps/team/k', 1)
                 assert old.at(member).ask('PUT', 'config/apps/old/k', 1).status == 403
                 assert root.at(member).call('GET', 'access/identities/team')['limits']['locks'] == 1
+        cluster.gavel('sudo backup backup')
+        recover = [str(run.programs / 'gaveld'), 'recover', f'--backup={cluster.folder}/backup']
+        report = subprocess.check_output(recover, text=True)
+        assert f'issuer ci: {issuer.issuer}, identities team' in report
