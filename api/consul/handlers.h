@@ -29,6 +29,7 @@ void show_node_health(const CallPtr& call);
 void show_datacenters(const CallPtr& call);
 void show_raft(const CallPtr& call);
 void confirm_catalog_node(const CallPtr& call);
+void confirm_catalog_removal(const CallPtr& call);
 
 // These are defined in services.cc.
 void show_services(const CallPtr& call);

@@ -252,4 +252,26 @@ void confirm_catalog_node(const CallPtr& call) {
     });
 }
 
+// As in Consul, removing an entry that does not exist succeeds. The only entries that exist are the
+// members and their serfHealth checks.
+void confirm_catalog_removal(const CallPtr& call) {
+    GoObject body(call->request.body, "structs.DeregisterRequest", "");
+    const std::string node = lower(body.text("Node").value_or(""));
+    const std::string service = body.text("ServiceID").value_or("");
+    const std::string check = body.text("CheckID").value_or("");
+    if (body.error()) return send_error(call, {400, "Request decode failed: " + *body.error()});
+    if (const auto error = check_datacenter(*call)) return send_error(call, *error);
+    const bool may_exist = service.empty() && (check.empty() || check == "serfHealth");
+    with_status(call, [node, may_exist](const Call& current, const core::Status& status) {
+        const auto is_named = [&](const core::MemberView& view) {
+            return view.member.name == node;
+        };
+        if (!may_exist || std::ranges::none_of(status.members, is_named))
+            return go_json_response(current, "true");
+        return text_response({400,
+                              "Gavel does not support removing a member from Consul's catalog; "
+                              "use 'gavel member rm'"});
+    });
+}
+
 }  // namespace gavel::api::consul

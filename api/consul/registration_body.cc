@@ -45,7 +45,7 @@ Agent::Check parse_check(GoObject& object) {
         parse_check_duration(object, name);
     check.ttl = parse_check_duration(object, "TTL");
     if (check.ttl.count() > 0) check.type = "ttl";
-    for (const char* type : {"grpc", "tcp", "http", "script"}) {
+    for (const char* type : {"h2ping", "udp", "grpc", "tcp", "http", "script"}) {
         const JsonField* field = object.find(type);
         if (field != nullptr && field->raw != "\"\"") check.type = type;
     }

@@ -24,12 +24,6 @@ void reject_snapshot(const CallPtr& call) {
     send_error(call, {400, "Gavel does not support Consul snapshots; use 'gavel backup'"});
 }
 
-void reject_catalog_removal(const CallPtr& call) {
-    send_error(call, {400,
-                      "Gavel does not support Consul's service catalog: it has nothing to "
-                      "deregister there"});
-}
-
 // A route with `any_caller` requires the rights on the keys that it names, or lists only what the
 // caller may read. BlockingQuery::needed_to_wait says who may wait.
 constexpr auto served_routes = [] {
@@ -57,7 +51,7 @@ constexpr auto served_routes = [] {
         Route(get, "/v1/catalog/nodes", show_nodes, any_caller, poll),
         Route(get, "/v1/catalog/datacenters", show_datacenters, any_caller, nothing),
         Route(put, "/v1/catalog/register", confirm_catalog_node, uses_sessions, nothing),
-        Route(put, "/v1/catalog/deregister", reject_catalog_removal, uses_sessions, nothing),
+        Route(put, "/v1/catalog/deregister", confirm_catalog_removal, uses_sessions, nothing),
         Route(get, "/v1/health/node/{node*}", show_node_health, any_caller, poll),
         Route(get, "/v1/operator/raft/configuration", show_raft, reads_members, nothing),
         Route(get, "/v1/agent/services", show_services, any_caller, nothing),

@@ -14,8 +14,7 @@ DIFFERENCES = {
     22: 'the 404 of an unknown path has a body',
     29: 'the 404 of an unknown path has a body',
     262: 'indexes begin high, so 99999999 is not ahead of them',
-    344: 'the catalog stores no external node',
-    345: 'the catalog has nothing to deregister'}
+    344: 'the catalog stores no external node'}
 
 
 @pytest.mark.serial  # The replay allows some blocking queries only 10 ms of deviation.

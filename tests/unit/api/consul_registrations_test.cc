@@ -95,6 +95,14 @@ TEST_F(ConsulRegistrations, AreRefusedForTheServiceMesh) {
     EXPECT_EQ(add_service("s", {}, R"(,"Kind":"","Connect":{})"), 200U);
 }
 
+TEST_F(ConsulRegistrations, KeepChecksThatGavelDoesNotRunAsCritical) {
+    for (const std::string kind : {"HTTP", "TCP", "UDP", "GRPC", "H2PING"}) {
+        add_service(kind, {}, R"(,"Check":{"Interval":"1s",")" + kind + R"(":"db:1"})");
+
+        EXPECT_EQ(get("/v1/agent/checks")->json()["service:" + kind]["Status"], "critical") << kind;
+    }
+}
+
 TEST_F(ConsulRegistrations, NeedAPositiveTtl) {
     const auto status_with = [this](const std::string& ttl) {
         return put("/v1/agent/check/register", R"({"Name":"c","TTL":)" + ttl + '}')->status();
@@ -129,7 +137,19 @@ TEST_F(ConsulRegistrations, InTheCatalogSucceedOnlyForAMemberAsItIs) {
          {R"({"Node":"db"})", R"({"Address":"127.0.0.9"})", R"({"Service":{"Service":"s"}})",
           R"({"Checks":[{"Name":"c"}]})", R"({"NodeMeta":{"a":"b"}})"})
         EXPECT_EQ(status_with(nlohmann::json::parse(change)), 400U) << change;
-    EXPECT_EQ(put("/v1/catalog/deregister", R"({"Node":"db"})")->status(), 400U);
+}
+
+TEST_F(ConsulRegistrations, InTheCatalogCanBeDeregisteredUnlessTheyAreAMembers) {
+    const auto status_of = [this](const nlohmann::json& body) {
+        return put("/v1/catalog/deregister", body.dump())->status();
+    };
+    const auto member = get("/v1/agent/self")->json().at("Member").at("Name");
+
+    EXPECT_EQ(status_of({{"Node", "db"}}), 200U);
+    EXPECT_EQ(status_of({{"Node", member}, {"ServiceID", "web"}}), 200U);
+    EXPECT_EQ(status_of({{"Node", member}, {"CheckID", "beat"}}), 200U);
+    EXPECT_EQ(status_of({{"Node", member}, {"CheckID", "serfHealth"}}), 400U);
+    EXPECT_EQ(status_of({{"Node", member}}), 400U);
 }
 
 class ConsulTenants : public ConsulRegistrations {

@@ -170,7 +170,7 @@ Ways consul_ways() {
             {"GET /v1/catalog/nodes", with_blocking({"/v1/catalog/nodes"})},
             {"GET /v1/catalog/datacenters", {bare_path}},
             {"PUT /v1/catalog/register", {{"", R"({"Node":"n1","Address":"127.0.0.1"})"}}},
-            {"PUT /v1/catalog/deregister", {{"", R"({"Node":"n1"})", 400}}},
+            {"PUT /v1/catalog/deregister", {{"", R"({"Node":"db"})"}}},
             {"GET /v1/health/node/{node}", with_blocking({"/v1/health/node/n1"})},
             {"GET /v1/operator/raft/configuration", {bare_path}},
             {"GET /v1/agent/services", {bare_path}},
