@@ -227,9 +227,13 @@ void StreamConnection::let_go_of_body() {
 
 DoorRules StreamConnection::door_rules() const {
     const ServerOptions& options = services.options;
-    // On a Unix socket, Consul's clients send the socket's path or nothing as the host.
-    const bool checks_host = !(speaks_consul && stream_.is_unix_socket()) &&
-                             (stream_.is_local() || options.checks_host_on_every_listener);
+    // On a Unix socket, Consul's clients send the socket's path or nothing as the host. A browser
+    // can send neither.
+    const auto* host = request.header("host");
+    const bool names_socket = speaks_consul && stream_.is_unix_socket() && host != nullptr &&
+                              (host->empty() || host->starts_with('/'));
+    const bool checks_host =
+        !names_socket && (stream_.is_local() || options.checks_host_on_every_listener);
     return {checks_host, options.hosts, options.origins};
 }
 

@@ -27,9 +27,9 @@ class SocketCluster(ConsulCluster):
         return member
 
 
-def ask_socket(member: Member, method: str, target: str, body: bytes = b'', token: str = '') -> Answer:
-    # Go's client sends the socket's path as the Host.
-    fields = {'Host': str(consul_socket(member)), **({'X-Consul-Token': token} if token else {})}
+def ask_socket(member: Member, method: str, target: str, body: bytes = b'', token: str = '',
+               host: str = 'localhost') -> Answer:
+    fields = {'Host': host, **({'X-Consul-Token': token} if token else {})}
     with contextlib.closing(http.client.HTTPConnection('localhost')) as connection:
         connection.sock = socket.socket(socket.AF_UNIX)
         connection.sock.settimeout(60)
@@ -49,3 +49,11 @@ def test_the_socket_serves_keys_after_a_crash_and_makes_no_caller_an_operator(ru
         token = cluster.enrol('ann', {'config': 'a', 'allow': ['read']}).token
         assert ask_socket(first, 'GET', 'kv/a?raw').status == 403
         assert ask_socket(first, 'GET', 'kv/a?raw', token=token).body == b'1'
+
+
+def test_the_socket_refuses_a_foreign_host_but_not_its_own_path(run: Run) -> None:
+    with SocketCluster(run, options=['--hosts=gavel.test']) as cluster:
+        member = cluster.members[0]
+        hosts = ['', str(consul_socket(member)), 'gavel.test', 'other.test']
+        statuses = [ask_socket(member, 'GET', 'agent/self', host=host).status for host in hosts]
+        assert statuses == [200, 200, 200, 400]
