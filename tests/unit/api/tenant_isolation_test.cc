@@ -38,7 +38,10 @@ statemachine::Policy policy_for_prefix(const std::string& name, const std::strin
 // without any. Two such members have the same tokens.
 class SharedMember {
 public:
-    SharedMember() {
+    explicit SharedMember(std::vector<statemachine::Member> members =
+                              {testing::a_member(1), testing::a_member(2),
+                               testing::a_member(3, statemachine::Role::learner)})
+        : desk({}, {}, std::move(members)) {
         desk.change_access(statemachine::EnableAccess{.is_closed = true});
         add_identity("owner", {.name = "owner", .is_operator = true});
         add_identity("neighbour", policy_for_prefix("neighbour", "other/"));
@@ -139,10 +142,7 @@ public:
         return growth;
     }
 
-    testing::Desk desk{{},
-                       {},
-                       {testing::a_member(1), testing::a_member(2),
-                        testing::a_member(3, statemachine::Role::learner)}};
+    testing::Desk desk;
     std::map<std::string, std::string> names{};
 
 private:
@@ -197,10 +197,11 @@ bool may_reveal_that_a_session_exists(const Route& route) {
     return route.right.mode == RouteRight::Mode::releases || route.path == "/v1/sessions/";
 }
 
-// Sends each request as a caller without rights on it, to a member with the owner's data and to one
-// without. The caller learns nothing if it cannot tell them apart.
+// Sends each request as a caller without rights on it, to a member with the owner's data and with
+// peers, and to one with neither. The caller learns nothing if it cannot tell them apart.
 void expect_to_learn_nothing(const std::string& caller) {
-    SharedMember full, empty;
+    SharedMember full;
+    SharedMember empty({testing::a_member(1)});
     full.populate();
     empty.names = full.names;
     if (!caller.empty()) align_revisions(full, empty);
