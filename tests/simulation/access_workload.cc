@@ -44,11 +44,6 @@ void AccessWorkload::remove_owners_of_endless_sessions() {
 void AccessWorkload::act(Member& member) {
     const Caller at_socket{.by = Caller::By::socket};
     const auto& tables = *member.core().machine().access();
-    // A simulated cluster often misses the automatic upgrade of its bootstrap, and would then have
-    // no access control until it has healed.
-    if (world_.settings().old_percent == 0 &&
-        member.core().machine().globals().level == first_level)
-        return member.begin_upgrade();
     if (!tables.is_on()) return submit(member, ChangeAccess{EnableAccess{}}, at_socket);
     has_tenant_level_ = member.core().machine().globals().level >= tenant_level;
     tables_ = member.core().machine().access();

@@ -16,6 +16,8 @@ void World::heal() {
     trace_.line(schedule_.now(), "heals");
     healed_ = true;
     reached_.count("leader changed before the healing", reached_.times("leader changed"));
+    if (observer_.machine().globals().level == statemachine::newest_level)
+        reached_.count("newest level reached before the healing");
     network_.heal();
     handshakes_.disconnect_all();
     for (auto& member : members_) {

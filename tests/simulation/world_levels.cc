@@ -14,6 +14,8 @@ using statemachine::newest_level;
 void World::begin_upgrades() {
     for (auto& member : members_) {
         if (upgrades_.chance(settings_.old_percent)) member->install(first_level);
+        // The bootstrap, which is not simulated, marks the directories of a new cluster.
+        if (settings_.old_percent == 0) member->mark(newest_level);
     }
     if (settings_.seed >= Settings::first_of_mixed_levels)
         member(upgrades_.next()).install(first_level);
