@@ -7,7 +7,6 @@ from contextlib import contextmanager
 
 import pytest
 
-from e2e.consul.agents import ConsulCluster
 from support.access import ALL_KEYS, ALL_LOCKS, AccessCluster
 from support.asking import await_that
 from support.jwt import JwtIssuer
@@ -155,14 +154,17 @@ def test_watch_wait_and_top_continue_across_expiries(run: Run) -> None:
 
 
 def test_a_holder_and_a_watch_renew_their_tokens_after_the_leader_has_failed(run: Run) -> None:
-    with ConsulCluster(run) as cluster:
+    with AccessCluster(run) as cluster:
         register_issuer(cluster, '3s')
         cluster.root.call('PUT', 'config/n', 0)
+        # Both commands start at the first endpoint.
+        cluster.members = sorted(cluster.members, key=lambda each: cluster.status(each)['role'] != 'leader')
         with (running(cluster, 'lock', 'a', '--', 'sh', '-c', 'echo; exec cat') as holder,
               running(cluster, 'watch', 'n', '--snapshot', '--count', '2', '-o', 'value') as watch):
             assert holder.stdout and holder.stdout.readline()
             assert watch.stdout and watch.stdout.readline() == '0\n'
-            cluster.lose_leader()
+            cluster.members.pop(0).kill()
+            await_that('a member leads', lambda: cluster.root.ask('PUT', 'config/led', 1).ok)
             await_expiries(cluster, 2)
             cluster.root.call('PUT', 'config/n', 1)
             assert watch.communicate(timeout=60)[0] == '1\n'
