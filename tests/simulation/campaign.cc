@@ -322,9 +322,7 @@ bool sum_up(const Progress& progress) {
         std::printf("%s", failure_report(seed, what).c_str());
     }
     if (progress.count < seeds_that_reach_all) return progress.failures.empty();
-    auto missing = never_reached(progress.reached);
-    if (progress.first >= Settings::first_of_mixed_levels)
-        std::erase(missing, "level rose in a new cluster");
+    const auto missing = never_reached(progress.reached);
     for (const auto& what : missing) std::printf("never reached: %s\n", what.c_str());
     return progress.failures.empty() && missing.empty();
 }

@@ -225,7 +225,7 @@ void set_levels(Settings& settings) {
     } else {
         settings.core_limits.compared_within_ms = UINT64_MAX;
     }
-    if (!prng.chance(30) && settings.seed < Settings::first_of_mixed_levels) return;
+    if (!prng.chance(30)) return;
     settings.old_percent = prng.between(30, 100);
     settings.change_program_every = prng.between(200, 2'500) * millisecond;
     settings.upgrade_every = prng.between(500, 15'000) * millisecond;

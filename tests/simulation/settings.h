@@ -129,9 +129,6 @@ struct Settings {
     Time sure_of_session() const { return session_ttl_ms * millisecond - lease_margin(); }
     Time lease_margin() const { return session_ttl_ms * speeds_permille; }
 
-    // Every seed from here on has an old program among its founders.
-    static constexpr std::uint64_t first_of_mixed_levels = 1'000'001;
-
     // One clock leaps, and three voters or more stay.
     bool outvotes_its_wrong_clock() const {
         return one_clock_leaps && members >= 3 && reconfigure_every == 0 && set_back_every == 0 &&

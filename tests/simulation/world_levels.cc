@@ -17,8 +17,6 @@ void World::begin_upgrades() {
         // The bootstrap, which is not simulated, marks the directories of a new cluster.
         if (settings_.old_percent == 0) member->mark(newest_level);
     }
-    if (settings_.seed >= Settings::first_of_mixed_levels)
-        member(upgrades_.next()).install(first_level);
     every(settings_.change_program_every, [this] { change_a_program(); });
     every(settings_.upgrade_every, [this] { request_finalisation(); });
     every(settings_.leap_every, [this] { leap_a_clock(); });
