@@ -23,7 +23,7 @@ def test_the_example_of_the_manual_confines_and_limits_a_team(run: Run) -> None:
         assert team.ask('PUT', 'locks/apps/payments/a?ttl=1m').status == 201
         assert team.ask('PUT', 'config/apps/search/a', 1).status == 403
         account = team.call('GET', 'access')
-        assert set(account['effective_limits']) == {'rate', *account['usage']}
+        assert set(account['effective_limits']) == {'rate', *account['usage']} - {'clients'}
         assert account['usage']['locks'] == 1
 
 
