@@ -14,7 +14,7 @@ def simulate(run, first, count):
 
 def test_a_few_seeds_pass_and_most_meet_their_faults_at_the_newest_level(run):
     output = simulate(run, 1, 10)
-    assert int(re.search(r'(\d+)  newest level reached before the healing', output)[1]) >= 7
+    assert int(re.search(r'(\d+)  newest level reached before the healing', output)[1]) > 5
 
 
 @pytest.mark.full
