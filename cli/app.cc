@@ -171,7 +171,7 @@ int usage_error(const Surroundings& surroundings, const std::string& complaint) 
     const bool color =
         wants_color(Color::automatic, surroundings.err_is_terminal, surroundings.no_color);
     surroundings.err << Verbatim{painted("gavel:", Tone::bad, color)} << ' '
-                     << printable(tls::redact_secrets(complaint)) << std::endl;
+                     << printable(tls::redact_for_log(complaint)) << std::endl;
     return exit_usage;
 }
 

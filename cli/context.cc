@@ -14,8 +14,8 @@ void Context::say(const std::string& message, Tone tone) const {
 }
 
 std::string Context::line_for(const std::string& message, Tone tone) const {
-    return painted("gavel:", tone, err_color) + ' ' + printable(tls::redact_secrets(message)) +
-           '\n';
+    return painted("gavel:", tone, err_color) + ' ' +
+           escape_bidi_controls(printable(tls::redact_for_log(message))) + '\n';
 }
 
 int Context::fail(const Failure& failure) const {

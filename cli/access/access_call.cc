@@ -1,5 +1,6 @@
 #include "cli/access/access_call.h"
 
+#include <chrono>
 #include <nlohmann/json.hpp>
 #include <ostream>
 
@@ -64,7 +65,8 @@ int show_document(const Context& context, const std::string& target) {
 Result<UpdatedDocument, Failure> update_document(Client& client, const std::string& target,
                                                  const std::string& missing_code,
                                                  const nlohmann::json& patch) {
-    for (int tries_left = 5;; --tries_left) {
+    // Each conflict means that another writer has succeeded, so many writers need many attempts.
+    for (const auto deadline = std::chrono::steady_clock::now() + Call{}.patience;;) {
         const auto existing = call_json(client, {.target = target.substr(0, target.find('?'))});
         if (!existing && existing.error().code != missing_code) return existing.error();
         nlohmann::json document = existing ? *existing : nlohmann::json::object();
@@ -79,7 +81,8 @@ Result<UpdatedDocument, Failure> update_document(Client& client, const std::stri
                                   existing ? '"' + text_of(*existing, "revision") + '"' : "*");
         const auto response = call_json(client, call);
         if (response) return UpdatedDocument{.response = *response, .is_new = !existing};
-        if (response.error().code != "precondition-failed" || tries_left == 0)
+        if (response.error().code != "precondition-failed" ||
+            std::chrono::steady_clock::now() >= deadline)
             return response.error();
     }
 }

@@ -13,6 +13,7 @@
 #include <ostream>
 
 #include "cli/client/api_call.h"
+#include "cli/client/jwt_file.h"
 #include "cli/client/named_clusters.h"
 #include "cli/commands.h"
 #include "cli/common/text.h"
@@ -131,8 +132,7 @@ int log_in_with_jwt(const Context& context, const Login& login) {
 
 int log_in_with_token(const Context& context, const Login& login) {
     const std::string& given = context.flags.tls.token;
-    const auto token =
-        given.empty() ? read_typed_token(context) : tls::read_token_file("--token-file", given);
+    const auto token = given.empty() ? read_typed_token(context) : read_access_token_file(given);
     if (!token) return context.fail(token.error().what);
 
     auto endpoints = choose_endpoints(login.cluster.endpoints, {}, login.cluster.tls);

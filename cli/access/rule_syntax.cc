@@ -47,11 +47,11 @@ Result<nlohmann::json, Complaint> parse_policy_rule(const std::string& realm,
     // An unset shell variable, as in "$PREFIX = read", must not be widened to all names.
     if (name.empty() && equals != 0)
         return invalid_rule(text, "the name is blank; to match all names, start with '='");
-    if (has_outer_quote(name)) return invalid_rule(text, quotes_advice);
+    if (has_outer_quote(name)) return invalid_rule(text, "remove the quotes");
     if (('/' + name + '/').find("/+/") != std::string::npos) {
         return invalid_rule(text,
                             "wildcards such as '+' are not supported; use a prefix that ends with "
-                            "'/', or use --file if the name is meant");
+                            "'/', or ${identity}");
     }
     const nlohmann::json rule{{realm, name}, {"allow", split_endpoints(text.substr(equals + 1))}};
     return {boost::system::in_place_value, rule};

@@ -89,10 +89,13 @@ int list_tokens(const Context& context, const std::string& identity) {
                         or_never("EXPIRES IN", "expires_in"),
                         or_never("LAST USED", "used_at"),
                         column("NOTE", "note")};
-    const auto is_from_sign_in = [](const nlohmann::json& token) {
-        return token.contains("issuer");
+    const auto any_has = [&tokens](const char* member) {
+        return std::any_of(tokens->begin(), tokens->end(), [member](const nlohmann::json& token) {
+            return token.contains(member);
+        });
     };
-    if (std::any_of(tokens->begin(), tokens->end(), is_from_sign_in))
+    if (any_has("replaces")) columns.push_back(column("REPLACES", "replaces"));
+    if (any_has("issuer"))
         columns.insert(columns.end(), {column("ISSUER", "issuer"), column("SUBJECT", "subject")});
     print_list(context, *tokens, columns, "id");
     return exit_success;

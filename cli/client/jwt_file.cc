@@ -1,6 +1,7 @@
 #include "cli/client/jwt_file.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include "cli/common/text.h"
@@ -26,7 +27,7 @@ Result<std::string, ConfigError> read_jwt_file(const std::string& path) {
     // A member accepts a body of 16 KiB, and UTF-16 doubles the size of a file.
     constexpr std::size_t jwt_bytes_max = (16U << 10U) - std::string_view(R"({"jwt":""})").size();
     constexpr std::size_t saved_bytes_max = 64U << 10U;
-    if (looks_like_jwt(path) || tls::redact_secrets(path) != path)
+    if (looks_like_jwt(trimmed(path)) || tls::redact_for_log(path) != path)
         return ConfigError{"--jwt-file: expected the path of a file, not the token itself"};
     Complaint complaint;
     const auto bytes = read_input(path, complaint, saved_bytes_max);
@@ -42,6 +43,18 @@ Result<std::string, ConfigError> read_jwt_file(const std::string& path) {
                            " must contain exactly one JWT of the form HEADER.CLAIMS.SIGNATURE"};
     if (text.size() > jwt_bytes_max) return ConfigError{source + " has a JWT larger than 16 KiB"};
     return {boost::system::in_place_value, std::move(text)};
+}
+
+Result<std::string, ConfigError> read_access_token_file(const std::string& path) {
+    if (looks_like_jwt(trimmed(path)))
+        return ConfigError{"--token-file: expected the path of a file, not a JWT; see --jwt-file"};
+    auto token = tls::read_token_file("--token-file", path);
+    std::error_code unknown;
+    if (!token && std::filesystem::is_regular_file(path, unknown) && read_jwt_file(path)) {
+        return ConfigError{path + " (--token-file) contains a JWT, not an access token; use " +
+                           "--jwt-file or GAVEL_JWT_FILE"};
+    }
+    return token;
 }
 
 }  // namespace gavel::cli

@@ -3,7 +3,6 @@
 #include <filesystem>
 
 #include "cli/client/jwt_file.h"
-#include "tls/token.h"
 
 namespace gavel::cli {
 
@@ -13,10 +12,7 @@ Result<TokenFile::Secret, Complaint> TokenFile::read() {
     // A pipe can be read only once.
     std::error_code unknown;
     if (!last_.token.empty() && !std::filesystem::is_regular_file(path_, unknown)) return last_;
-    if (kind_ == Kind::access_token && looks_like_jwt(path_))
-        return Complaint{"--token-file: expected the path of a file, not a JWT; see --jwt-file"};
-    const auto token =
-        kind_ == Kind::jwt ? read_jwt_file(path_) : tls::read_token_file("--token-file", path_);
+    const auto token = kind_ == Kind::jwt ? read_jwt_file(path_) : read_access_token_file(path_);
     if (token) last_.token = *token;
     if (last_.token.empty()) return Complaint{token.error().what};
     return last_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <ostream>
+#include <utility>
 
 #include "base/hex.h"
 #include "base/utf8.h"
@@ -19,6 +20,22 @@ std::streambuf* exchange_buffer(std::ostream& stream, std::streambuf* buffer) {
 
 }  // namespace
 
+std::string escape_bidi_controls(std::string text) {
+    if (text.find('\xE2') == std::string::npos) return text;  // Each begins with this byte.
+    std::string safe;
+    for (std::size_t at = 0; at < text.size();) {
+        const std::size_t start = at;
+        const bool is_candidate = utf8_length(std::string_view(text).substr(at)) == 3;
+        const char32_t point = is_candidate ? next_code_point(text, at) : 0;
+        if (!is_candidate) ++at;
+        if ((point >= 0x202A && point <= 0x202E) || (point >= 0x2066 && point <= 0x2069))
+            safe += "\\u" + hex(point, 4);
+        else
+            safe.append(text, start, at - start);
+    }
+    return safe;
+}
+
 std::string escape_for_terminal(std::string_view text) {
     std::string safe;
     while (!text.empty()) {
@@ -35,7 +52,7 @@ std::string escape_for_terminal(std::string_view text) {
         }
         text.remove_prefix(character.size());
     }
-    return safe;
+    return escape_bidi_controls(std::move(safe));
 }
 
 TerminalFilter::TerminalFilter(std::ostream& stream)
@@ -65,8 +82,10 @@ int TerminalFilter::sync() { return terminal_->pubsync(); }
 
 std::ostream& operator<<(std::ostream& stream, Verbatim verbatim) {
     const std::ostream::sentry is_ready(stream);
-    const auto size = std::ssize(verbatim.text);
-    if (is_ready && TerminalFilter::unfiltered(stream)->sputn(verbatim.text.data(), size) != size)
+    std::streambuf* const buffer = TerminalFilter::unfiltered(stream);
+    std::string text(verbatim.text);
+    if (buffer != stream.rdbuf()) text = escape_bidi_controls(std::move(text));
+    if (is_ready && buffer->sputn(text.data(), std::ssize(text)) != std::ssize(text))
         stream.setstate(std::ios::badbit);
     return stream;
 }

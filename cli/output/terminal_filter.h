@@ -11,6 +11,10 @@ namespace gavel::cli {
 // controls become escapes such as \u009b, because JSON may contain them and must stay valid.
 std::string escape_for_terminal(std::string_view text);
 
+// Escapes Unicode's embeddings, overrides and isolates, such as \u202e, which reorder the rest of a
+// line. Right-to-left text does not need them.
+std::string escape_bidi_controls(std::string text);
+
 // While this object exists, all text that is written to the stream passes escape_for_terminal(), so
 // no command can forget it. run_gavel() owns one for each output stream that is a terminal.
 class TerminalFilter : public std::streambuf {
@@ -33,8 +37,8 @@ private:
     std::streambuf* terminal_;
 };
 
-// Marks text with gavel's own control sequences, such as colours, so that it bypasses the filter.
-// Any other part of it must have passed printable().
+// Marks text with gavel's own control sequences, such as colours, so that the filter applies only
+// escape_bidi_controls(). Any other part of it must have passed printable().
 struct Verbatim {
     std::string_view text;
 };

@@ -70,6 +70,9 @@ func (c *credentials) rejection(ctx context.Context, r *request, refusal *Error)
 			return badFile(c.token.path, errors.New("is empty, and the cluster denies the request without an access token"))
 		}
 		if r.failsFast || c.jwt.path != "" || !c.hasWorked.Load() || time.Until(end) <= 0 {
+			if jwtForm.MatchString(r.identity.token) {
+				return badFile(c.token.path, errors.New("contains a JWT, not an access token; use JWTFile or GAVEL_JWT_FILE"))
+			}
 			if r.identity.token != "" && !tokenForm.MatchString(r.identity.token) {
 				return badFile(c.token.path, errors.New("must contain exactly one token of the form gavel_ID_SECRET"))
 			}

@@ -21,6 +21,7 @@ _JWT = re.compile(r'[\w=-]+\.[\w=-]+\.[\w=-]+', re.A)
 _JWT_IN_PATH = re.compile(r'eyJ[\w=-]+\.eyJ')
 LONGEST_JWT = 16 << 10
 _NO_TOKEN = 'must contain exactly one token of the form gavel_ID_SECRET'
+_JWT_AS_TOKEN = 'contains a JWT, not an access token; use jwt_file or GAVEL_JWT_FILE'
 _EMPTY_AND_DENIED = 'is empty, and the cluster denies the request without an access token'
 # OpenSSL gives the second reason if the key has another type than the certificate.
 _MISMATCHES = ('KEY_VALUES_MISMATCH', 'NO_CERTIFICATE_ASSIGNED')
@@ -173,7 +174,8 @@ class Credentials:
     def check_token(self) -> None:
         """Raises if the token file is the cause of a refusal."""
         if self.token_file and not _TOKEN.fullmatch(self._token or ''):
-            raise _bad_file(self.token_file, _NO_TOKEN if self._token else _EMPTY_AND_DENIED)
+            cause = _JWT_AS_TOKEN if _JWT.fullmatch(self._token or '') else _NO_TOKEN
+            raise _bad_file(self.token_file, cause if self._token else _EMPTY_AND_DENIED)
 
     def may_be_in_renewal(self) -> bool:
         """Records a 401, and returns whether the request should be retried."""

@@ -265,6 +265,8 @@ def test_an_unusable_jwt_causes_an_error_that_names_the_file_but_not_the_jwt(set
 
     mistaken = workload.put(workload.driver(GAVEL_JWT_FILE=valid))
     assert mistaken['error'] == 'bad-file' and valid.split('.')[2] not in mistaken['message']
+    as_token = workload.put(workload.driver(GAVEL_JWT_FILE='', GAVEL_TOKEN_FILE=file))
+    assert as_token['error'] == 'bad-file' and 'GAVEL_JWT_FILE' in as_token['message']
 
 
 @with_access_control

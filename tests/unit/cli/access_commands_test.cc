@@ -89,6 +89,25 @@ TEST(PolicySet, ChangesRulesAndLimitsIndependently) {
                                                    "limits":{"locks":5,"rate":9},"revision":7})"));
 }
 
+TEST(PolicySet, SucceedsAfterManyConcurrentChanges) {
+    std::atomic<int> conflicts_left = 30;
+    const FakeServer server([&](const FakeRequest& request) {
+        return request.method == "PUT" && conflicts_left-- > 0
+                   ? test::problem(412, "precondition-failed")
+                   : FakeReply{.body = R"({"revision":7})"};
+    });
+
+    EXPECT_EQ(run({"policy", "set", "a", "--config", "a=read"}, {server.endpoint()}).code,
+              exit_success);
+}
+
+TEST(TokenLs, ShowsWhichTokenARotationReplaced) {
+    const FakeServer server = serving_document(R"({"tokens":[{"id":"new","replaces":"former"}]})");
+
+    EXPECT_THAT(run({"token", "ls"}, {server.endpoint()}).out,
+                testing::AllOf(HasSubstr("REPLACES"), HasSubstr("former")));
+}
+
 TEST(IdentitySet, DoesNotSendBackWhatOlderMembersReject) {
     const FakeServer server = serving_document(
         R"({"limits":{},"effective_limits":{"locks":5},"usage":{"locks":1},"revision":7})");

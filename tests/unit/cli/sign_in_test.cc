@@ -99,9 +99,23 @@ TEST(JwtFile, NamesItsDefectButNotItsContent) {
         EXPECT_THAT(jwt_or_error(saved), testing::AllOf(HasSubstr(words), Not(HasSubstr("aaaa"))));
     }
     for (const char* flag : {"--jwt-file", "--token-file"}) {
-        EXPECT_THAT(test::run({flag, jwt, "ls"}, {test::closed_endpoint()}).err,
-                    testing::AllOf(HasSubstr("expected the path"), Not(HasSubstr("aaaa"))));
+        for (const char* end : {"", "\r\n"}) {
+            EXPECT_THAT(test::run({flag, jwt + end, "ls"}, {test::closed_endpoint()}).err,
+                        testing::AllOf(HasSubstr("expected the path"), Not(HasSubstr("aaaa"))));
+        }
     }
+}
+
+TEST(JwtFile, GivenAsATokenFileCausesAHint) {
+    const ScratchFile file(sample_jwt());
+    EXPECT_THAT(test::run({"--token-file", file.path(), "ls"}, {test::closed_endpoint()}).err,
+                HasSubstr("contains a JWT, not an access token; use --jwt-file"));
+}
+
+TEST(JwtOption, MisspeltDoesNotEchoTheSignature) {
+    const std::string jwt = "eyJhbGciOiJFUzI1NiJ9.eyJzdWIiOiJhIn0.c2lnbmF0dXJl";
+    EXPECT_THAT(test::run({"--jwt", jwt, "ls"}).err,
+                testing::AllOf(HasSubstr("eyJzdWIi"), Not(HasSubstr("c2lnbmF0dXJl"))));
 }
 
 // Returns the file that authenticates the caller, after "jwt:" if it is a JWT, or the error.

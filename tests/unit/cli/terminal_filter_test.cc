@@ -6,6 +6,7 @@
 #include <sstream>
 #include <string>
 
+#include "base/utf8.h"
 #include "tests/unit/cli/fake_server.h"
 #include "tests/unit/cli/run.h"
 
@@ -43,6 +44,20 @@ TEST(TerminalFilter, PassesOnlyVerbatimTextUnchanged) {
     stream << '\a';
 
     EXPECT_EQ(stream.str(), "\x1b[1m\\x1b[1m\\x07\\xc2\\x9b\a");
+}
+
+TEST(TerminalFilter, EscapesBidirectionalControlsEvenInVerbatimText) {
+    std::string text = "€";
+    append_utf8(text, 0x202E);
+    append_utf8(text, 0x2066);
+    std::ostringstream stream;
+    {
+        const TerminalFilter filter(stream);
+        stream << text << Verbatim{text};
+    }
+    stream << Verbatim{text};
+
+    EXPECT_EQ(stream.str(), "€\\u202e\\u2066€\\u202e\\u2066" + text);
 }
 
 TEST(TerminalFilter, ReportsAFailedWriteAlsoAfterItIsRemoved) {

@@ -14,6 +14,7 @@ const TOKEN = /^gavel_[\da-f]{16}_[\da-f]{32,128}$/i;
 const JWT = /^[\w=-]+\.[\w=-]+\.[\w=-]+$/, JWT_IN_PATH = /eyJ[\w=-]+\.eyJ/;
 const LONGEST_JWT = 16 << 10;
 const NO_TOKEN = 'must contain exactly one token of the form gavel_ID_SECRET';
+const JWT_AS_TOKEN = 'contains a JWT, not an access token; use jwtFile or GAVEL_JWT_FILE';
 const EMPTY_AND_DENIED = 'is empty, and the cluster denies the request without an access token';
 
 export class Credentials {
@@ -47,7 +48,9 @@ export class Credentials {
     /** Throws if the token file is the cause of a refusal. */
     checkToken() {
         const {tokenFile} = this.#settings, token = this.token() ?? '';
-        if (tokenFile && !TOKEN.test(token)) throw new GavelError('bad-file', `${tokenFile} ${token ? NO_TOKEN : EMPTY_AND_DENIED}`);
+        if (!tokenFile || TOKEN.test(token)) return;
+        const cause = JWT.test(token) ? JWT_AS_TOKEN : NO_TOKEN;
+        throw new GavelError('bad-file', `${tokenFile} ${token ? cause : EMPTY_AND_DENIED}`);
     }
 
     // Returns options for tls.connect().
