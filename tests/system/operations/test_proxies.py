@@ -9,6 +9,7 @@ import subprocess
 import threading
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from urllib.parse import quote
 
 import pytest
 
@@ -141,6 +142,21 @@ def test_no_request_fails_with_the_documented_settings(run: Run) -> None:
                             each.metric('gavel_reads_total') > before + 5
                             for each, before in zip(cluster.members, served)))
                 assert ask(connect(port), 'PUT', '/v1/config/large', bytes(1 << 20)).ok
+
+
+def test_the_documented_settings_pass_the_pages_of_the_longest_prefix(run: Run) -> None:
+    prefix = quote('é' * 1_023 + '/')
+    with Cluster(run) as cluster:
+        cluster.start()
+        for name in 'abc':
+            cluster.write(prefix + name)
+        for program in ('nginx', 'haproxy'):
+            with proxy(cluster, program, documented_settings(program)) as port:
+                target = f'/v1/config?prefix={prefix}&limit=1'
+                first = ask(connect(port), 'GET', target)
+                assert first.status == 200, program
+                second = ask(connect(port), 'GET', f'{target}&cursor={first.json()["next_cursor"]}')
+                assert second.status == 200, program
 
 
 def test_haproxy_passes_a_request_on_while_no_member_is_ready(run: Run) -> None:
