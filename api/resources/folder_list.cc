@@ -37,7 +37,10 @@ struct FolderListing {
 
     std::size_t bytes() const {
         std::size_t sum = all.size() * item_bytes;
-        for (const FolderEntry& entry : all) sum += keys_only ? 0 : bytes_to_tell(entry.value);
+        for (const FolderEntry& entry : all) {
+            sum += entry.folder.size() + bytes_to_tell(entry.value);
+            if (keys_only && entry.value != nullptr) sum -= entry.value->value.size();
+        }
         return sum;
     }
 };

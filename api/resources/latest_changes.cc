@@ -6,6 +6,7 @@
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
 #include "api/watch/watch_rights.h"
+#include "statemachine/subject.h"
 
 namespace gavel::api {
 namespace {
@@ -27,7 +28,11 @@ struct RecentEvents {
     Revision floor{};
     bool is_partial{};
 
-    std::size_t bytes() const { return events.size() * 2 * item_bytes; }
+    std::size_t bytes() const {
+        std::size_t sum = events.size() * 2 * item_bytes;
+        for (const Event& event : events) sum += statemachine::subject_of(event.body).name.size();
+        return sum;
+    }
 };
 
 RecentEvents read_recent_events(const Machine& state, const statemachine::Rights& rights,
