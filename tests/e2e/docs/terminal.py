@@ -14,7 +14,7 @@ from support.ports import free_ports, release_ports
 PAGE_PORTS = [*range(7400, 7404), *range(7500, 7504)]
 SHOW_EXIT_CODE = 'echo $?'
 TIMEOUT_SECONDS = 90
-# Bash reports a job's exit after whichever command runs next, even if that command's output ends in no newline.
+# Bash reports a job's exit after whichever command runs next, even in the middle of a line.
 JOB_NOTICE = re.compile(r'bash: line \d+: +\d+ (Killed|Terminated) .*\n')
 # This matches revisions, fencing tokens and session IDs. Numbers below 5 are versions, counts and member IDs.
 VARYING_NUMBER = r'(?:(?<![\w.:])|(?<=\bs))(?:[5-9]|\d\d+)(?![\w.])'

@@ -62,8 +62,9 @@ TEST(LongKeyName, IsReadListedAndWatched) {
     EXPECT_EQ(desk.get("/v1/history?key=" + prefix + 'a')->json()["changes"].size(), 1U);
     for (const std::string list :
          {"/v1/config?limit=1&prefix=", "/v1/config?delimiter=/&limit=1&prefix="}) {
-        const std::string cursor = desk.get(list + prefix)->json()["next_cursor"];
-        EXPECT_EQ(desk.get(list + prefix + "&cursor=" + cursor)->json()["items"].at(0)["key"],
+        std::string target = list + prefix;
+        const std::string cursor = desk.get(target)->json()["next_cursor"];
+        EXPECT_EQ(desk.get(target.append("&cursor=").append(cursor))->json()["items"].at(0)["key"],
                   prefix + 'b');
     }
 }

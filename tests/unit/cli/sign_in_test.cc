@@ -89,9 +89,10 @@ TEST(JwtFile, IsReadAsEditorsSaveIt) {
 
 TEST(JwtFile, NamesItsDefectButNotItsContent) {
     const std::string jwt = sample_jwt();
+    const std::string two_jwts = jwt + '\n' + jwt;
     for (const auto& [saved, words] : std::vector<std::pair<std::string, std::string>>{
              {"\n", "is empty"},
-             {jwt + '\n' + jwt, "exactly one JWT"},
+             {two_jwts, "exactly one JWT"},
              {"Bearer " + jwt, "exactly one JWT"},
              {tls::make_token(), "use --token-file"},
              {jwt + std::string(17'000, 'a'), "larger than 16 KiB"},
