@@ -110,7 +110,7 @@ Result<std::string, Unfit> normalise_key_set(std::string_view json) {
         return Unfit{"must have at most " + std::to_string(statemachine::issuer_keys_bytes_max) +
                      " bytes"};
     }
-    return stored.take();
+    return {boost::system::in_place_value, stored.take()};
 }
 
 std::vector<IssuerKey> read_key_set(std::string_view stored) {

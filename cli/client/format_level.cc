@@ -10,7 +10,7 @@ namespace gavel::cli {
 Result<std::uint64_t, Failure> read_format_level(Client& client) {
     const auto status = call_json(client, {.target = "/v1/status"});
     if (!status) return status.error();
-    return number_in(*status, "format_level");
+    return {boost::system::in_place_value, number_in(*status, "format_level")};
 }
 
 std::string describe_missing_level(const std::string& feature) {
