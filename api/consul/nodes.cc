@@ -253,7 +253,7 @@ void confirm_catalog_node(const CallPtr& call) {
 }
 
 // As in Consul, removing an entry that does not exist succeeds. The only entries that exist are the
-// members and their serfHealth checks.
+// members and their serfHealth checks, and the catalog is empty to a caller who may not read them.
 void confirm_catalog_removal(const CallPtr& call) {
     GoObject body(call->request.body, "structs.DeregisterRequest", "");
     const std::string node = lower(body.text("Node").value_or(""));
@@ -266,7 +266,8 @@ void confirm_catalog_removal(const CallPtr& call) {
         const auto is_named = [&](const core::MemberView& view) {
             return view.member.name == node;
         };
-        if (!may_exist || std::ranges::none_of(status.members, is_named))
+        if (!may_exist || !may_read_members(current) ||
+            std::ranges::none_of(status.members, is_named))
             return go_json_response(current, "true");
         return text_response({400,
                               "Gavel does not support removing a member from Consul's catalog; "

@@ -146,6 +146,7 @@ Ways consul_ways() {
         return Way{"", R"([{"KV":{)" + operation + "}}]"};
     };
     const Way no_acl{"/v1/acl/tokens", "", 401};
+    const Way remove_peer{"", R"({"Node":"n2"})", 400};
     return {{"GET /v1/kv/{key}",
              with_blocking({"/v1/kv/t/key", "/v1/kv/t/?recurse", "/v1/kv/t/?keys"})},
             {"PUT /v1/kv/{key}",
@@ -170,7 +171,7 @@ Ways consul_ways() {
             {"GET /v1/catalog/nodes", with_blocking({"/v1/catalog/nodes"})},
             {"GET /v1/catalog/datacenters", {bare_path}},
             {"PUT /v1/catalog/register", {{"", R"({"Node":"n1","Address":"127.0.0.1"})"}}},
-            {"PUT /v1/catalog/deregister", {{"", R"({"Node":"db"})"}}},
+            {"PUT /v1/catalog/deregister", {{"", R"({"Node":"db"})"}, remove_peer}},
             {"GET /v1/health/node/{node}", with_blocking({"/v1/health/node/n1"})},
             {"GET /v1/operator/raft/configuration", {bare_path}},
             {"GET /v1/agent/services", {bare_path}},
