@@ -100,6 +100,19 @@ def test_no_link_moves_in_30_seconds_of_changes(run: Run) -> None:
         assert 'zero' in tab.text() and not tab.text('.gone')
 
 
+def test_a_version_keeps_its_width_when_it_is_no_longer_the_current_one(run: Run) -> None:
+    with Cluster(run) as cluster, Tab(cluster.members[0]) as tab:
+        cluster.start()
+        for _ in range(100):
+            put(cluster.members[0], 'a', b'1')
+        tab.go('config/a', 'Versions', '100')
+        width = 'return document.querySelector(".versions a").getBoundingClientRect().width'
+        before = tab.script(width)
+        put(cluster.members[0], 'a', b'2')
+        tab.sees('1 new')
+        assert tab.script(width) == before
+
+
 def test_what_the_pointer_rests_on_stays_there_when_findings_come_and_go(run: Run) -> None:
     with Cluster(run) as cluster, Tab(cluster.members[0]) as tab:
         cluster.start()
