@@ -18,8 +18,9 @@
 namespace gavel::simulation {
 namespace {
 
-// A campaign of at least this size fails when one of these was never seen.
-constexpr std::uint64_t seeds_that_reach_all = 500;
+// A campaign of at least this size fails when one of these was never seen. The rarest of them
+// occurs only a few times in 1,000 seeds, so a smaller campaign would fail by chance.
+constexpr std::uint64_t seeds_that_reach_all = 2'000;
 constexpr std::array must_be_reached{
     "Consul cas done",
     "Consul cas refused",
