@@ -60,7 +60,7 @@ std::optional<LimitReached> exceeded_limit(const Allowance& allowance, const Ide
     if (exceeds(allowance.sessions, used.sessions, more.sessions))
         return LimitReached{What::own_sessions};
     if (exceeds(allowance.waits, used.waits, more.waits)) return LimitReached{What::own_waits};
-    // A wait needs room for its lock, because a grant cannot be refused.
+    // A wait counts as a lock, because a grant cannot be refused.
     if (exceeds(allowance.locks, used.locks + used.waits, more.locks + more.waits))
         return LimitReached{What::own_locks};
     if (exceeds(allowance.lock_delays, used.lock_delays, more.lock_delays))

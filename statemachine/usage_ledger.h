@@ -49,7 +49,7 @@ public:
     IdentityUsage of(IdentityId identity) const;
     // Returns the use that the caller's limits apply to when it acquires with a session of `owner`.
     // Holds count against the session's owner, so a caller that uses a session of "anonymous" must
-    // also have room for the locks of "anonymous".
+    // also stay within its limits with the locks of "anonymous".
     IdentityUsage of(IdentityId caller, IdentityId owner) const;
 
     bool operator==(const UsageLedger&) const = default;

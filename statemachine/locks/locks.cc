@@ -220,7 +220,7 @@ std::optional<LimitReached> Locks::exceeded_own_limit(const Step& step, const As
     return step.exceeded_limit(session != nullptr ? session->owner : step.owner(), more);
 }
 
-// Checks a repeated wait. It needs room only for larger metadata, unless it changes its identity.
+// Checks a repeated wait. Only larger metadata counts as new use, unless its identity changes.
 std::optional<LimitReached> Locks::exceeded_own_limit(const Step& step, const Asked& asked,
                                                       const Waiter& replaced) const {
     if (replaced.identity != step.owner()) return exceeded_own_limit(step, asked, wait_amount);
